@@ -12,7 +12,7 @@ std::optional<BodyPiece> BodyTransfer::next(Moment now) {
     if (ready_) return std::nullopt;
     if (now - heard_ >= patience_) {
         heard_ = now;
-        patience_ = std::min(2 * patience_, 16 * kPatience);
+        patience_ = std::min(2 * patience_, kPatienceMax);
         sent_ = std::min(received_, body_.size() - 1);  // the last byte asks whether it is ready
     }
     if (sent_ == body_.size() || sent_ >= received_ + kPiecesInFlight * piece_bytes_)

@@ -16,8 +16,9 @@ namespace raftbus {
 class BodyTransfer {
 public:
     static constexpr std::uint64_t kPiecesInFlight = 4;
-    // How long the receiver may be silent at first. Doubles, for links that are merely slow.
-    static constexpr Duration kPatience = 200ms;
+    // How long the receiver may be silent at first; it doubles with each repeat. The bus needs less
+    // time to report a slow link.
+    static constexpr Duration kPatience = 400ms, kPatienceMax = 16 * kPatience;
 
     BodyTransfer() = default;  // for a picture to fill
     // The body is not empty.
@@ -34,6 +35,11 @@ public:
     bool ready() const { return ready_; }
     // The next piece to send, if there is one now. Repeats what has not been answered for long.
     std::optional<BodyPiece> next(Moment now);
+    // A slow link still carries the pieces, so repeating them would only lengthen its queue.
+    void still_under_way(Moment now) {
+        heard_ = now;
+        patience_ = kPatienceMax;
+    }
     // Ignores replies about other bodies.
     void on(const BodyPieceReply& reply, Moment now);
 

@@ -24,7 +24,18 @@ using namespace std::chrono_literals;
 using TimerId = std::uint32_t;  // chosen by each actor for itself
 using JobId = std::uint32_t;
 using JobWork = std::move_only_function<void()>;
-inline constexpr JobId kReadJobsEnd = 32;  // The ids of background reads are below this number.
+
+// The kind of a job decides which other jobs it can wait behind.
+enum class JobKind : std::uint8_t {
+    // Applying may wait for the job. These jobs of one actor share a thread, and run in order.
+    ordered,
+    // A client or applying waits for this short read. It waits only for jobs with its own id.
+    read,
+    // The job may take any time, because applying never waits for it. It too waits only for jobs
+    // with its own id.
+    optional,
+};
+inline constexpr JobId kOwnThreadJobsEnd = 40;  // Only an ordered job may have this id or a higher.
 
 enum class LogLevel : std::uint8_t { debug, info, warning, error };
 
@@ -75,12 +86,12 @@ public:
     // replay returns what was found when it was recorded.
     virtual bool found(bool fact) { return fact; }
 
-    // Runs `work` on another thread, then calls on_job_done(id). For long work on data that nobody
-    // changes meanwhile. Jobs of one actor run one after the other.
-    virtual void run_in_background(JobId id, JobWork work) = 0;
-    // Runs a short read that a client waits for, then calls on_job_done(id). Each id has a thread
-    // of its own, so only jobs with the same id run one after the other.
-    virtual void read_in_background(JobId id, JobWork work) = 0;
+    // Runs `work` on another thread, then calls on_job_done(id). For work on data that nobody
+    // changes meanwhile. Jobs with the same id have the same kind, and run one after the other.
+    virtual void run_in_background(JobId id, JobKind kind, JobWork work) = 0;
+    // Lets other threads handle what this actor has sent. Call it before waiting for the disk,
+    // because the receivers may otherwise wait for the end of this actor's turn.
+    virtual void pass_on_messages() {}
 
     // One line for the operator. `text` is "what happened: why", without values of keys.
     virtual void log(LogLevel level, std::string_view text) = 0;

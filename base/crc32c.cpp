@@ -28,11 +28,17 @@ constexpr std::uint32_t times(std::uint32_t a, std::uint32_t b) {
     return product;
 }
 
-// Element i: what a remainder is multiplied by when 2^i zero bytes follow.
+// Element [i][n]: what a remainder is multiplied by when n * 256^i zero bytes follow.
 constexpr auto kBehindZeros = [] {
-    std::array<std::uint32_t, 64> factors{1U << (31 - 8)};
-    for (std::size_t i = 1; i < factors.size(); ++i)
-        factors[i] = times(factors[i - 1], factors[i - 1]);
+    constexpr std::uint32_t kOne = 1U << 31;
+    std::array<std::array<std::uint32_t, 256>, sizeof(std::uint64_t)> factors{};
+    std::uint32_t step = kOne >> 8;
+    for (auto& of_digit : factors) {
+        of_digit[0] = kOne;
+        for (std::size_t n = 1; n < of_digit.size(); ++n)
+            of_digit[n] = times(of_digit[n - 1], step);
+        step = times(of_digit.back(), step);
+    }
     return factors;
 }();
 
@@ -137,8 +143,8 @@ RAFTBUS_CRC_TARGET std::uint32_t crc32c_hardware(std::string_view bytes, std::ui
 
 std::uint32_t crc32c_combine(std::uint32_t first, std::uint32_t second,
                              std::uint64_t second_bytes) {
-    for (std::size_t i = 0; second_bytes != 0; ++i, second_bytes >>= 1)
-        if (second_bytes & 1) first = times(first, kBehindZeros[i]);
+    for (std::size_t i = 0; second_bytes != 0; ++i, second_bytes >>= 8)
+        first = times(kBehindZeros[i][second_bytes & 0xff], first);
     return first ^ second;
 }
 

@@ -134,6 +134,8 @@ void Bus::attach_relay(RelayLanes::End& lanes) {
     lanes.attach(worker_.strand(), [this](RelayNote note, std::uint64_t number, Frames& frames) {
         if (note == RelayNote::incoming)
             peer_port_.take_relayed(number, frames);
+        else if (note == RelayNote::accepted)
+            peer_port_.note_relayed(number, std::stoi(frames.back().to_string()));
         else
             links_.on_relay_note(note, number, frames);
     });
@@ -243,6 +245,7 @@ void Bus::start() {
     if (keys_) check_keys();
     context_.set_timer(kCheckLinks, kCheckInterval);
     clocks_.emplace(context_, kCheckInterval);
+    worker_.repeat_while_awake(shared_.config.link.look_every(), [this] { look_at_slow_links(); });
     context_.report(
         LogLevel::info, {Incident::started},
         fmt::format("node {} of cluster \"{}\" serves {}peers at {}{}", shared_.config.id.value,
@@ -280,6 +283,14 @@ void Bus::on_timer(TimerId id) {
                      "an actor did not stop in time; shutting down without waiting for it");
         advance_stop();
     }
+}
+
+// A process that has ended may leave bytes on the way, so its link must be up too.
+void Bus::look_at_slow_links() {
+    links_.hear_answers();
+    for (const NodeId peer : peer_port_.answer_slow_peers(context_.now()))
+        if (links_.is_up(peer))
+            tell({ActorName::replicator, ActorName::gateway}, PeerBusy{peer, /*incoming=*/true});
 }
 
 void Bus::on(const ClientReplies& replies, const Envelope&) {
@@ -409,6 +420,7 @@ void Bus::on(const GatewayReport& report, const Envelope&) {
 
 void Bus::on_peer_up(NodeId peer) {
     links_.count_connection(peer);
+    round_trips_.greet(peer);
     context_.report(
         LogLevel::info, {.kind = Incident::peer_up, .other = peer},
         fmt::format("connected to peer {} at {}", peer.value, links_.member(peer).peer));
@@ -423,6 +435,8 @@ void Bus::on_peer_lost(NodeId peer) {
 }
 
 void Bus::on_peer_answer(NodeId peer, const Frames& frames) {
+    if (view_of(frames[0]) == kSignOfLife)
+        return tell({ActorName::replicator, ActorName::gateway}, PeerBusy{peer});
     const NodeConfig& config = shared_.config;
     const std::string& endpoint = links_.member(peer).peer;
     const auto refusal = decode_refusal(view_of(frames[0]));

@@ -4,8 +4,8 @@
 //
 // Owns: all network sockets, and the orderly stop.
 // Takes: ClientReplies, StreamReplies, Stopped, Reconfigured, KeysInForce, GatewayReport.
-// Sends: PeerUp, PeerLost, PeerSpeaks, RemovalTold, KeptOut, ClientRequests, RepliesTaken,
-//   StreamsTaken, ClientsConnected, PeersUnreachable, LongestTurn, AskReport, Stop.
+// Sends: PeerUp, PeerLost, PeerBusy, PeerSpeaks, RemovalTold, KeptOut, ClientRequests,
+//   RepliesTaken, StreamsTaken, ClientsConnected, PeersUnreachable, LongestTurn, AskReport, Stop.
 // Must not know: what any other message means.
 #pragma once
 
@@ -78,6 +78,7 @@ private:
     Status bind();
     void attach_relay(RelayLanes::End& lanes);
     void check_keys();
+    void look_at_slow_links();
     void warn_of_plain_ports();
     bool has(ActorName actor) const;
     template <class News>

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <random>
+#include <ranges>
 
 #include "messages/text.hpp"
 
@@ -95,7 +96,9 @@ Node::~Node() {
 }
 
 void Node::start() {
-    for (const auto& worker : workers_) worker->start();
+    shared_.jobs.start();
+    // The network is last, so a node that reaches a limit on threads has answered nobody.
+    for (const auto& worker : std::views::reverse(workers_)) worker->start();
 }
 
 bool Node::wait() {
@@ -107,8 +110,6 @@ bool Node::wait() {
         end_workers();
         for (const auto& worker : workers_) worker->join();
         shared_.jobs.stop();
-        for (JobRunner& reads : shared_.reads) reads.stop();
-        shared_.storage_jobs.stop();
     }
     return !shared_.failed.load(std::memory_order_acquire);
 }

@@ -5,13 +5,13 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <vector>
 #include <zmq.hpp>
 
 #include "base/os/clock.hpp"
 #include "base/os/memory_limit.hpp"
+#include "base/os/thread_limit.hpp"
 #include "bus/config.hpp"
 #include "bus/flight_recorder.hpp"
 #include "bus/metrics/journal.hpp"
@@ -54,10 +54,7 @@ struct NodeShared {
           life(life_),
           log(config.id, config.logger),
           fail(std::move(fail_)),
-          jobs(finished_jobs, "raftbus-jobs", job_failed()),
-          storage_jobs(finished_jobs, "raftbus-bodies", job_failed()) {
-        while (reads.size() < kReadJobsEnd)
-            reads.emplace_back(finished_jobs, "raftbus-reads", job_failed());
+          jobs(finished_jobs, job_failed()) {
         for (const WorkerSpec& worker : config.layout) actors.append_range(worker.actors);
         actors.push_back(ActorName::bus);
         // Each link takes three sockets, and a log of an older release may name more members than
@@ -97,10 +94,9 @@ struct NodeShared {
     std::atomic<std::uint64_t> deaf_to{0};               // see Node::drop_messages_of()
     std::atomic<bool> failed{false};  // once set, no message of any actor leaves the process
     const Fail fail;
-    zmq::context_t zmq;
+    zmq::context_t zmq = make_zmq_context();
     JobOutbox finished_jobs{zmq};
-    JobRunner jobs, storage_jobs;
-    std::deque<JobRunner> reads;  // One per JobId. A thread starts with its first job.
+    JobRunner jobs;
 };
 
 }  // namespace raftbus

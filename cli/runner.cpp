@@ -4,11 +4,13 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <langinfo.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <clocale>
+#include <csignal>
 #include <filesystem>
 #include <iostream>
 #include <string_view>
@@ -138,6 +140,24 @@ void check_words(const Verb& verb, const Options& options) {
         std::move(next));
 }
 
+// Puts "--" before the second word, so that the options of a wrapped command stay its own.
+std::vector<std::string> with_command_marked(const Verb& verb, std::vector<std::string> arguments) {
+    const std::vector<OptionSpec> specs = options_of(verb);
+    bool has_first_word = false;
+    for (std::size_t at = 0; at < arguments.size() && arguments[at] != "--"; ++at) {
+        const std::string& argument = arguments[at];
+        const bool is_option = argument.starts_with('-') &&
+                               argument.find_first_not_of("0123456789.", 1) != std::string::npos;
+        if (is_option) {
+            if (awaiting_value(specs, argument) != nullptr) ++at;
+        } else if (std::exchange(has_first_word, true)) {
+            arguments.insert(arguments.begin() + static_cast<std::ptrdiff_t>(at), "--");
+            break;
+        }
+    }
+    return arguments;
+}
+
 // Scripts read the first line, which is the same for every program.
 std::string version_text(const MachineType* machine) {
     std::string text =
@@ -160,6 +180,16 @@ std::size_t columns_of_stdout() {
     const auto wanted = number_from(environment_variable("COLUMNS").value_or(""));
     if (wanted && *wanted > 0 && *wanted < 100'000) return *wanted;
     return window_size(STDOUT_FILENO).columns;
+}
+
+// A home that cannot be searched may hide a configuration, which matters only if the command would
+// otherwise use the default endpoints.
+bool may_exist(const std::filesystem::path& config, bool needs_endpoints) {
+    using std::filesystem::file_type;
+    std::error_code error;
+    const file_type type = std::filesystem::symlink_status(config, error).type();
+    if (type != file_type::none) return type != file_type::not_found;
+    return needs_endpoints || std::filesystem::exists(config.parent_path(), error);
 }
 
 void wait_if_asked(const Verb& verb, const Options& options, blocking::Client& client,
@@ -217,6 +247,8 @@ Exit Runner::run(const std::vector<std::string>& arguments) {
         out_.flush();
         err_ << "raftbus: " << failure.text("\n  ") << '\n';
         exit = failure.exit;
+        if (const int signal = static_cast<int>(exit) - 128; wraps_command_ && signal > 0)
+            end_by(signal);
     } catch (const std::exception& bug) {
         out_.flush();
         err_ << "raftbus: " << explain(bug) << '\n';
@@ -232,6 +264,11 @@ std::string Runner::explain_unwritten() {
     errno = 0;
     raw_out_ << std::endl;
     return with_reason("cannot write the output");
+}
+
+Exit Runner::end_by(int signal) {
+    ending_signal_ = signal;
+    return static_cast<Exit>(128 + signal);
 }
 
 void Runner::note_change() {
@@ -273,8 +310,11 @@ Exit Runner::run_without_verb(const std::vector<std::string>& arguments) {
 
 Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& arguments) {
     Options options;
+    wraps_command_ = verb.wraps_command;
     if (verb.has_own_syntax)
         options.words = arguments;
+    else if (verb.wraps_command)
+        options = parse_arguments(options_of(verb), with_command_marked(verb, arguments));
     else
         options = parse_arguments(options_of(verb), arguments);
     if (options.on("help")) {
@@ -289,7 +329,7 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
         return Exit::done;
     }
     check_words(verb, options);
-    if (verb.speaks_to_cluster) resolve_common(options);
+    if (verb.speaks_to_cluster) resolve_common(verb, options);
     Output output = output_for(options);
     if (output.format == Format::raw && !verb.has_raw_output) {
         throw Failure(Exit::refused, fmt::format("{} has no raw output", verb.name),
@@ -297,8 +337,11 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
     }
     blocking::Client* client = nullptr;
     if (verb.speaks_to_cluster && !(verb.offline && verb.offline(options))) {
-        watch_interrupts();
-        client = &client_for(options);
+        if (verb.wraps_command)
+            watch_signals_to_forward();
+        else
+            watch_interrupts();
+        client = &client_for(verb, options);
         wait_if_asked(verb, options, *client, output);
     }
     prepare_standard_input(verb.name);
@@ -307,22 +350,21 @@ Exit Runner::run_verb(const Verb& verb, const std::vector<std::string>& argument
                                                          : verb.run(session);
 }
 
-void Runner::resolve_common(Options& options) const {
+void Runner::resolve_common(const Verb& verb, Options& options) const {
     for (const OptionSpec& spec : common_options()) {
         if (const Setting* setting = shell_options_.find(spec.name))
             options.add(spec.name, *setting);
     }
     add_environment(options, common_options(), environment_);
     const std::string path = config_path(environment_, "config");
-    if (::access(path.c_str(), F_OK) != 0) return;
-    if (::access(path.c_str(), R_OK) != 0) {
-        err_ << with_reason("raftbus: warning: ignoring " + path) << '\n';
-        return;
-    }
+    const bool needs_endpoints =
+        !options.given("endpoints") && !(verb.offline && verb.offline(options));
+    if (!may_exist(path, needs_endpoints)) return;
     const Result<std::string> text = read_text_file(path);
     if (!text)
         throw Failure(Exit::refused, fmt::format("cannot read {}: {}", path, text.error().message),
-                      "correct or remove the file");
+                      "correct the file or its permissions, remove it, or set XDG_CONFIG_HOME to "
+                      "another directory");
     add_file(options, common_options(), path, *text);
 }
 
@@ -341,7 +383,7 @@ Output Runner::output_for(const Options& options) const {
     return output;
 }
 
-blocking::Client& Runner::client_for(const Options& options) {
+blocking::Client& Runner::client_for(const Verb& verb, const Options& options) {
     const auto endpoints = parse_endpoints(options.text("endpoints", kDefaultEndpoints));
     if (!endpoints)
         refuse(*options.find("endpoints"), endpoints.error().message,
@@ -350,16 +392,20 @@ blocking::Client& Runner::client_for(const Options& options) {
     if (timeout <= 0s)
         refuse(*options.find("timeout"), "must be more than zero",
                "use a duration such as 500ms or 5s");
-    const auth::ClientKey key =
-        or_refuse(client_key_for(options.text("key-file"), environment_, endpoints->front()));
+    const std::string key_path =
+        or_refuse(key_path_for(options.text("key-file"), environment_, endpoints->front()));
     const bool is_default = !options.given("timeout");
-    for (const auto& client : clients_) {
-        if (client->endpoints() == *endpoints && client->timeout() == timeout &&
-            client->outlasts_failover() == is_default && client->key() == key)
-            return *client;
+    for (const auto& [path, client] : clients_) {
+        if (path != key_path || client->endpoints() != *endpoints || client->timeout() != timeout ||
+            client->outlasts_failover() != is_default)
+            continue;
+        client->await_new_key();
+        return *client;
     }
-    blocking::Client& client =
-        *clients_.emplace_back(std::make_unique<blocking::Client>(*endpoints, timeout, key));
+    auto made =
+        std::make_unique<blocking::Client>(*endpoints, timeout, or_refuse(client_key_in(key_path)));
+    blocking::Client& client = *clients_.emplace(key_path, std::move(made))->second;
+    if (verb.runs_long || in_shell_) client.follow_cluster(key_path);
     client.on_write([this] { note_change(); });
     client.set_outlasts_failover(is_default);
     return client;
@@ -374,7 +420,13 @@ int run_program(int argc, char** argv, const MachineType* machine) {
     // Launchers of etcd take the path of one program, which can be a link to this one.
     if (argc > 0 && std::filesystem::path(argv[0]).filename() == "etcd")
         arguments.insert(arguments.begin(), "etcd");
-    return static_cast<int>(runner.run(arguments));
+    const Exit exit = runner.run(arguments);
+    if (const int signal = runner.ending_signal()) {
+        prctl(PR_SET_DUMPABLE, 0);  // A core file of this process would replace the command's.
+        std::signal(signal, SIG_DFL);
+        std::raise(signal);
+    }
+    return static_cast<int>(exit);
 }
 
 }  // namespace raftbus::cli

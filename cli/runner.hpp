@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -46,6 +47,12 @@ public:
     // written causes only a warning, because a failure would invite the caller to repeat the
     // change. The clients of this runner call it for each write.
     void note_change();
+    std::uint64_t changes() const { return changes_; }
+
+    // Asks that the process end by this signal, and returns the exit code that stands for it. A
+    // shell aborts its script after Ctrl-C only if the running command has ended in that way.
+    Exit end_by(int signal);
+    int ending_signal() const { return ending_signal_; }
 
     // The arguments of the command that was started last.
     const std::vector<std::string>& arguments() const { return arguments_; }
@@ -58,9 +65,9 @@ private:
     Exit dispatch(const std::vector<std::string>& arguments);
     Exit run_verb(const Verb& verb, const std::vector<std::string>& arguments);
     Exit run_without_verb(const std::vector<std::string>& arguments);
-    void resolve_common(Options& options) const;
+    void resolve_common(const Verb& verb, Options& options) const;
     Output output_for(const Options& options) const;
-    blocking::Client& client_for(const Options& options);
+    blocking::Client& client_for(const Verb& verb, const Options& options);
 
     std::ostream& raw_out_;  // for -o raw
     EscapingStream escaping_out_, escaping_err_;
@@ -71,10 +78,12 @@ private:
     const MachineType* machine_;
     std::vector<std::string> arguments_;
     bool in_shell_ = false;
-    std::uint64_t changes_ = 0;  // It counts the calls of note_change().
+    bool wraps_command_ = false;  // See Verb::wraps_command.
+    int ending_signal_ = 0;       // It is zero unless end_by() was called.
+    std::uint64_t changes_ = 0;   // It counts the calls of note_change().
     Options shell_options_;
-    std::vector<std::unique_ptr<blocking::Client>>
-        clients_;  // one per set of endpoints and timeout that was used
+    // The clients by the path of their key file: one for each set of endpoints and timeout.
+    std::multimap<std::string, std::unique_ptr<blocking::Client>> clients_;
 };
 
 // The whole of main(), for raftbus and for programs with a user's machine. Returns the exit code.

@@ -31,7 +31,7 @@ struct Session {
 
 // What the arguments of a verb are, for completion. `changes`: a subcommand of `members`, then a
 // node.
-enum class Words { none, keys, nodes, verbs, shells, changes, key_actions };
+enum class Words { none, keys, nodes, verbs, shells, changes };
 
 struct Example {
     std::string_view command;
@@ -45,8 +45,9 @@ struct Subcommand {
     std::string_view summary;
     std::string_view details = {};
     std::string_view without = {};  // The verb's options that it refuses, separated by blanks.
+    std::optional<std::string_view> only = {};  // If set, it takes no other options of the verb.
     std::array<Example, 3> examples;
-    void (*run)(Session&);
+    void (*run)(Session&) = nullptr;  // Null if the verb selects the work itself.
 };
 
 struct Verb {
@@ -65,6 +66,10 @@ struct Verb {
     bool in_shell = true;
     bool has_raw_output = false;
     bool has_own_syntax = false;  // It gets all its arguments unparsed, as Options::words.
+    // The second word begins a command that the verb runs. That command gets all further
+    // arguments, and the signals.
+    bool wraps_command = false;
+    bool runs_long = false;                     // See blocking::Client::follow_cluster().
     bool (*offline)(const Options&) = nullptr;  // true: this time it needs no client
     Exit (*run)(Session&) = nullptr;
 

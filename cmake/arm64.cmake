@@ -1,5 +1,6 @@
-# arm64: a toolchain file for Debian's cross compiler. CMAKE_SYSROOT names a folder with the arm64
-# libraries (docs/start/install.md).
+# arm64: a toolchain file for Debian testing's cross compiler, g++-aarch64-linux-gnu. Unpack the arm64
+# libraries into a folder, and configure with `--toolchain cmake/arm64.cmake -DCMAKE_SYSROOT=FOLDER`.
+# `tests/platforms/build.sh arm64` does all that, with the folder /opt/arm64 and without optimization.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)

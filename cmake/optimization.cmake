@@ -2,14 +2,14 @@
 # raftbus_hot nor raftbus_cold has the level of the build type.
 
 # raftbus_hot(layer...): requests pass through these layers. In a large unit GCC soon stops
-# inlining, which costs a tenth more instructions for each request. NDEBUG removes the assertions
-# inside Abseil's containers, which the sanitized builds keep; CHECKs are always on.
+# inlining, which costs a tenth more instructions for each request. Only a Release build spends the
+# time to inline more. NDEBUG removes the assertions inside Abseil's containers, which the sanitized
+# builds keep; CHECKs are always on.
 function(raftbus_hot)
     foreach(layer ${ARGN})
         if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
             target_compile_options(raftbus_${layer} PRIVATE
-                $<$<CONFIG:Release>:--param=inline-unit-growth=300>
-                $<$<CONFIG:Quick>:--param=inline-unit-growth=100>)
+                $<$<CONFIG:Release>:--param=inline-unit-growth=300>)
         endif()
         target_compile_definitions(raftbus_${layer} PRIVATE $<${RAFTBUS_OPTIMIZED}:NDEBUG>)
     endforeach()

@@ -10,7 +10,7 @@ target_link_libraries(raftbus_etcd
 
 # The port as a part of a node, the member of `raftbus etcd`, and the switch from etcd.
 raftbus_library(member ONLY "^(etcd_|member/|switch/)" EXCEPT "^(${served})")
-target_link_libraries(raftbus_member PUBLIC raftbus_etcd raftbus_node PRIVATE PkgConfig::LIBYAML)
+target_link_libraries(raftbus_member PUBLIC raftbus_etcd raftbus_node PRIVATE absl::time PkgConfig::LIBYAML)
 
 # libnghttp2 has this limit since 1.57, and in the security updates of older versions.
 include(CheckCXXSymbolExists)

@@ -88,11 +88,18 @@ public:
 
     // Only `raftbus etcd` serves /metrics on this port.
     void start(const node::Observed& node, std::function<void()> on_drained) override {
+        server_->disk_usage().start(
+            "raftbus-usage", [&node, size = DirectorySize(node.data)]() mutable {
+                std::error_code error;
+                const std::filesystem::space_info space = std::filesystem::space(node.data, error);
+                return DiskUsage{size(), error ? 0 : space.available};
+            });
         server_->start(*node.node.pool(), std::move(on_drained));
         if (!options_.member) return;
-        server_->scrapes().start([this, &node, size = DirectorySize(node.data)]() mutable {
-            return etcd_metrics_text(node, server_->meters(), size());
-        });
+        server_->scrapes().start("raftbus-metrics",
+                                 [this, &node, size = DirectorySize(node.data)]() mutable {
+                                     return etcd_metrics_text(node, server_->meters(), size());
+                                 });
     }
 
     bool drain() noexcept override {
@@ -101,7 +108,9 @@ public:
     }
 
     void stop() override {
-        if (server_) server_->scrapes().stop();
+        if (!server_) return;
+        server_->scrapes().stop();
+        server_->disk_usage().stop();
     }
 
     const net::TlsContext* tls() const override { return server_->tls(); }
@@ -150,12 +159,6 @@ std::unique_ptr<node::Port> make_port(const node::NodeSettings& settings, Server
     server.logins.bcrypt_cost = static_cast<unsigned>(port.bcrypt_cost);
     server.translator.memory_bytes = settings.memory / 4;
     server.translator.election_timeout = settings.raft.election_timeout_min;
-    server.translator.data_bytes = DirectorySize(settings.data);
-    server.translator.free_bytes = [data = settings.data]() -> std::uint64_t {
-        std::error_code error;
-        const std::filesystem::space_info space = std::filesystem::space(data, error);
-        return error ? 0 : space.available;
-    };
     return std::make_unique<EtcdPort>(std::move(server), port.advertised);
 }
 

@@ -10,8 +10,14 @@ namespace raftbus::etcd {
 namespace {
 
 constexpr Duration kDrainWithin = std::chrono::seconds(2);
+constexpr std::size_t kWaitingScrapesMax = 64, kWaitingStatusCallsMax = 16'384;
 // Lua's JSON encoder, which APISIX uses, keeps 14 digits.
 constexpr std::int64_t kShortRevisionEnd = 100'000'000'000'000;
+
+std::optional<net::TlsFiles> preferring_http2(std::optional<net::TlsFiles> files) {
+    if (files) files->prefers_http2 = true;
+    return files;
+}
 
 }  // namespace
 
@@ -22,11 +28,13 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
       names_users_(options.names_users),
       needs_user_(options.needs_user),
       is_member_(options.member.has_value()),
-      tls_(options.tls),
+      keepalive_(options.keepalive),
+      tls_(preferring_http2(options.tls)),
       logins_(
           options.logins, [&gateway] { gateway.wake_receiver(); },
           std::bind_front(&Server::on_complaint, this)),
-      scrapes_([&gateway] { gateway.wake_receiver(); }),
+      scrapes_([&gateway] { gateway.wake_receiver(); }, kWaitingScrapesMax),
+      disk_usage_([&gateway] { gateway.wake_receiver(); }, kWaitingStatusCallsMax),
       translator_(gateway, translator_options(options), steady_now()),
       compaction_(translator_, options.retention),
       sockets_(*this,
@@ -46,7 +54,9 @@ Server::Server(const ServerOptions& options, LocalClients& gateway, spdlog::logg
 TranslatorOptions Server::translator_options(const ServerOptions& options) {
     TranslatorOptions translator = options.translator;
     translator.secrets = &logins_;
-    if (options.member) translator.scrape = std::bind_front(&Scrapes::ask, &scrapes_);
+    translator.measure_disk = std::bind_front(&Collector<DiskUsage>::ask, &disk_usage_);
+    if (options.member)
+        translator.scrape = std::bind_front(&Collector<std::string>::ask, &scrapes_);
     return translator;
 }
 
@@ -92,41 +102,46 @@ std::unique_ptr<net::Session> Server::open_session(const net::Stream& stream,
     // No method of HTTP/1.1 begins like the preface of HTTP/2.
     constexpr std::string_view kHttp2Start = "PRI ";
     static_assert(kHttp2Start.size() <= net::Connection::kGreetingBytes);
-    const bool is_grpc = greeting.starts_with(kHttp2Start);
+    const bool is_http2 = greeting.starts_with(kHttp2Start);
     const Offer offer = listeners_[stream.listener()].offer;
+    // With TLS, any client may have negotiated HTTP/2, so only its requests show what it wants.
+    const bool is_grpc = is_http2 && (stream.tls() == nullptr || offer == Offer::grpc);
     if (is_grpc ? !has_grpc(offer) : offer == Offer::grpc) {
         sockets_.complain(fmt::format("refused {} on a URL of {}; send that client to a URL of {}",
                                       is_grpc ? "gRPC" : "HTTP/1.1", flag_of(offer),
                                       flag_of(is_grpc ? Offer::grpc : Offer::pages)));
         return nullptr;
     }
-    if (is_grpc && is_member_ && stream.tls() != nullptr && !net::suits_http2(*stream.tls())) {
+    if (is_http2 && is_member_ && stream.tls() != nullptr && !net::suits_http2(*stream.tls())) {
         sockets_.complain("refused gRPC from " + stream.peer() +
                           ": HTTP/2 prohibits its cipher suite; use one with GCM or CHACHA20");
         return nullptr;
     }
     // etcd's clients leave an endpoint only if it has no connection.
     if (is_grpc && !translator_.serves()) return nullptr;
-    const std::string name = user_of(stream, is_grpc);
+    const std::string name = user_of(stream);
     if (needs_user_ && name.empty()) {
         sockets_.complain("refused a TLS handshake from " + stream.peer() +
                           ": the certificate must have exactly one common name");
         return nullptr;
     }
     SessionContext context{
-        translator_,
-        {translator_.new_route(), auth::client_credential(name), stream.socket()},
-        std::move(on_output),
-        !has_json(offer)};
-    return is_grpc ? make_grpc_session(std::move(context)) : make_json_session(std::move(context));
+        .translator = translator_,
+        .route = {translator_.new_route(), auth::client_credential(name), stream.socket()},
+        .on_output = std::move(on_output),
+        .offer = offer,
+        .certifies_only_grpc = is_member_,
+        .keepalive = keepalive_};
+    return is_http2 ? make_http2_session(std::move(context))
+                    : make_http1_session(std::move(context));
 }
 
 // Returns the empty string if the client's certificate names no user. A member follows etcd, which
-// takes the last common name, and only for gRPC.
-std::string Server::user_of(const net::Stream& stream, bool is_grpc) const {
+// takes the last common name.
+std::string Server::user_of(const net::Stream& stream) const {
     if (!names_users_ || stream.tls() == nullptr) return {};
     const std::vector<std::string> names = net::common_names_of_peer(*stream.tls());
-    const bool names_user = is_member_ ? is_grpc && !names.empty() : names.size() == 1;
+    const bool names_user = is_member_ ? !names.empty() : names.size() == 1;
     return names_user ? names.back() : std::string();
 }
 
@@ -134,6 +149,7 @@ void Server::on_woken() {
     for (const auto& [body, shared] : gateway_.take_replies()) translator_.on_reply(body, shared);
     logins_.finish_jobs();
     scrapes_.deliver();
+    disk_usage_.deliver();
     if (!drain_wanted_ || drained_by_) return;
     drained_by_ = translator_.now() + kDrainWithin;
     translator_.run_at(*drained_by_, [] {});  // The strand must have a turn then.

@@ -15,7 +15,8 @@
 #include "etcd/translator/auto_compaction.hpp"
 #include "etcd/translator/member_startup.hpp"
 #include "etcd/translator/port_startup.hpp"
-#include "etcd/transport/scrapes.hpp"
+#include "etcd/transport/collector.hpp"
+#include "etcd/transport/keepalive.hpp"
 
 namespace raftbus::etcd {
 
@@ -28,9 +29,10 @@ struct ServerOptions {
     TranslatorOptions translator;
     StartupOptions startup = {};
     LoginOptions logins = {};
-    // Only `raftbus etcd` sets these two fields. The first one replaces `startup`.
+    // Only `raftbus etcd` sets these three fields. The first one replaces `startup`.
     std::optional<MemberOptions> member = {};
     Retention retention = {};
+    KeepaliveOptions keepalive = {};
 };
 
 // Its destructor sends the replies that have arrived, and closes all connections.
@@ -47,7 +49,8 @@ public:
     void drain() noexcept;
     // Returns the port of the listener with this index, which matters if port 0 was asked for.
     std::uint16_t port(std::size_t listener) const { return sockets_.port(listener); }
-    Scrapes& scrapes() { return scrapes_; }
+    Collector<std::string>& scrapes() { return scrapes_; }
+    Collector<DiskUsage>& disk_usage() { return disk_usage_; }
     const Meters& meters() const { return translator_.meters(); }
     // Returns null without TLS.
     const net::TlsContext* tls() const { return tls_ ? &*tls_ : nullptr; }
@@ -58,7 +61,7 @@ private:
     TranslatorOptions translator_options(const ServerOptions& options);
     std::unique_ptr<net::Session> open_session(const net::Stream& stream, std::string_view greeting,
                                                std::function<void()> on_output) override;
-    std::string user_of(const net::Stream& stream, bool is_grpc) const;
+    std::string user_of(const net::Stream& stream) const;
     int wake_descriptor() const override { return gateway_.reply_descriptor(); }
     void on_woken() override;
     void on_signal() override { on_woken(); }
@@ -73,9 +76,11 @@ private:
     spdlog::logger& log_;
     const std::vector<ListenUrl> listeners_;
     const bool names_users_, needs_user_, is_member_;
+    const KeepaliveOptions keepalive_;
     std::optional<net::TlsContext> tls_;
     Logins logins_;
-    Scrapes scrapes_;
+    Collector<std::string> scrapes_;
+    Collector<DiskUsage> disk_usage_;
     Translator translator_;
     std::unique_ptr<Startup> startup_;
     AutoCompaction compaction_;

@@ -45,8 +45,16 @@ distribution_is_too_old() {
     is_older_version "$(getconf GNU_LIBC_VERSION 2>/dev/null | sed 's/^glibc //')" 2 36
 }
 
-# require_tool NAME NEEDED PROGRAM FOUND: fails unless FOUND, the version of PROGRAM, is at least
-# NEEDED. FOUND is empty if the program is missing.
+# toolchain_advice [OPTION]: prints the commands that install the tools. The manual has the same ones.
+toolchain_advice() {
+    printf '%s\n' "To install the toolchain on Debian, run as root in the source tree (docs/start/install.md):" \
+        "  apt-get update && apt-get install -y curl ca-certificates bzip2" \
+        "  curl -fL https://micro.mamba.pm/api/micromamba/linux-$(uname -m | sed s/x86_//)/latest | tar -xj -C /usr/local bin/micromamba" \
+        "  launch/toolchain.sh${1:+ $1}"
+}
+
+# require_tool NAME NEEDED PROGRAM FOUND [OPTION]: fails unless FOUND, the version of PROGRAM, is at
+# least NEEDED. FOUND is empty if the program is missing. toolchain.sh needs OPTION for this tool.
 require_tool() {
     if [ -z "$4" ]; then
         problem="$3 was not found"
@@ -55,8 +63,7 @@ require_tool() {
     else
         return 0
     fi
-    refuse_platform "raftbus needs $1 $2 or later, but $problem." \
-        "Install that version, and put it first in PATH (docs/start/install.md)."
+    refuse_platform "raftbus needs $1 $2 or later, but $problem." "$(toolchain_advice "${5:-}")"
 }
 
 # cmake/toolchain.cmake checks the same versions. CXX may have options after the program.
@@ -73,7 +80,7 @@ require_cmake() {
 }
 
 require_nodejs() {
-    require_tool Node.js 26 node "$(node --version 2>/dev/null | tr -d v)"
+    require_tool Node.js 26 node "$(node --version 2>/dev/null | tr -d v)" --node
 }
 
 # Fails unless raftbus can also be built here. Call it before installing any package.

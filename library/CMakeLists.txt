@@ -59,7 +59,7 @@ function(raftbus_closed_library target name)
         $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>)
     # raftbus-machine-config.cmake finds the same libraries.
     target_link_libraries(${target} PRIVATE
-        absl::btree absl::flat_hash_map absl::flat_hash_set absl::strings Boost::program_options
+        absl::btree absl::flat_hash_map absl::flat_hash_set absl::strings absl::time Boost::program_options
         OpenSSL::SSL PkgConfig::LIBCRYPT PkgConfig::LIBYAML PkgConfig::LIBZMQ PkgConfig::NGHTTP2
         PkgConfig::UTF8PROC RocksDB::rocksdb-shared Threads::Threads resolv ${CMAKE_DL_LIBS})
     # Recordings name the build that has made them.

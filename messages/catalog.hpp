@@ -14,6 +14,7 @@
 #include "messages/envelope.hpp"
 #include "messages/local/backups.hpp"
 #include "messages/local/local.hpp"
+#include "messages/local/views.hpp"
 #include "messages/local/watches.hpp"
 #include "messages/raft/raft.hpp"
 #include "messages/settings.hpp"
@@ -67,7 +68,8 @@ using LocalMessages =
              StateJudged, RepliesTaken, ClientsConnected, PeerSpeaks, LongestTurn, PeersUnreachable,
              KeptOut, ClusterChanged, Sideload, Sideloaded, KeyringChanged, KeysInForce, ReadAudit,
              AuditRead, GatewayReport, SettingsChanged, LogRoom, DropRead, SavePromise,
-             PromiseSaved, MachineHashed, SaveDivergence, DivergenceLoaded, FoundersAwaited>;
+             PromiseSaved, MachineHashed, SaveDivergence, DivergenceLoaded, FoundersAwaited,
+             PeerBusy, ReadView, CloseView, ViewRead>;
 
 using AllMessages = decltype(PeerMessages() + LocalMessages());
 inline constexpr MessageType kPeerMessageCount = PeerMessages::kCount;

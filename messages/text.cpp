@@ -33,7 +33,7 @@ private:
         if (own_form<NodeId, Duration, EntryId, Address, RequestId, RoleName, Refusal, ReadMode,
                      SaveStage, BatchKind, ChangeKind, WatchEnd, WatchOnly, KeyEvent, HistoryCut,
                      LeaseForm, SortBy, Obstacle, Incarnation::Cause, Incident::Reason, BackupFault,
-                     AlarmCause, Configuration, Batch>(type, object))
+                     ViewFault, AlarmCause, Configuration, Batch>(type, object))
             return;
         switch (type.kind) {
             case TypeKind::boolean:
@@ -107,6 +107,9 @@ private:
     void value(Incident::Reason v) { text += v == Incident::Reason::none ? "none" : to_string(v); }
     void value(BackupFault v) {
         one_of(v, {"busy", "gone", "no_room", "damaged", "history_damaged"});
+    }
+    void value(ViewFault v) {
+        one_of(v, {"busy", "gone", "misplaced", "no_room", "disk_failed", "damaged"});
     }
     void value(const Configuration& v) { text += to_text(v); }
     void value(const std::string& v) { text += v.empty() ? "none" : v; }

@@ -181,7 +181,6 @@ void NodeInstance::start() {
     Assembly& all = *assembly_;
     Assembly::Services& services = all.services.value();
     log_start(all.log, all.data, all.settings.data);
-    all.node->start();
     if (all.backups) services.backing_up = all.backups->start();
     services.watching = watch_data_directory(all.settings.data, [&all](const std::string& loss) {
         fail_fatally(fmt::format("the data directory {} {} while the node ran. Put it back and "
@@ -190,6 +189,7 @@ void NodeInstance::start() {
                                  all.settings.data, loss),
                      all.hooks, all.log);
     });
+    all.node->start();  // It is last, so a node that serves has all its threads.
 }
 
 bool NodeInstance::wait() {

@@ -18,6 +18,7 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
 #else
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <optional>
@@ -25,6 +26,7 @@ std::unique_ptr<KvState> with_faults(std::unique_ptr<KvState> state, spdlog::log
 #include <string_view>
 #include <utility>
 
+#include "base/os/strand.hpp"
 #include "base/os/this_process.hpp"
 #include "base/program/failure.hpp"
 #include "base/program/options.hpp"
@@ -41,6 +43,14 @@ bool overflow_stack(const volatile char* outer) {
 
 }  // namespace
 
+// strace shows these calls, so a test sees which other calls such a strand makes.
+[[gnu::constructor]] static void mark_nonblocking_turns() {
+    if (!environment_variable("RAFTBUS_MARK_TURNS")) return;
+    Strand::on_nonblocking_turns = [](bool begin) {
+        ::access(begin ? "/proc/turns-begin" : "/proc/turns-end", F_OK);
+    };
+}
+
 Versions spoken_versions(spdlog::logger& log) {
     const std::string fake = environment_variable("RAFTBUS_FAKE_VERSIONS").value_or("");
     if (fake.empty()) return kVersions;
@@ -50,7 +60,7 @@ Versions spoken_versions(spdlog::logger& log) {
     constexpr std::uint64_t kMost = 1'000;
     if (!oldest || !newest || *oldest == 0 || *oldest > *newest || *newest > kMost)
         throw Failure(Exit::refused, fmt::format("RAFTBUS_FAKE_VERSIONS={} is not a range", fake),
-                      "use RAFTBUS_FAKE_VERSIONS=14..15, or unset it");
+                      "use RAFTBUS_FAKE_VERSIONS=15..16, or unset it");
     const Versions versions{static_cast<std::uint32_t>(*oldest),
                             static_cast<std::uint32_t>(*newest)};
     log.warn("RAFTBUS_FAKE_VERSIONS: this node pretends to speak version {}", to_text(versions));

@@ -48,6 +48,7 @@ public:
     std::string_view value() const override { return at()->second.value; }
     std::uint64_t revision() const override { return at()->second.revision; }
     KeyOrigin origin() const override { return at()->second.origin; }
+    WallTime expires_at() const override { return at()->second.expires_at; }
 
 private:
     Records::const_iterator at() const { return reverse_ ? std::prev(high_) : low_; }
@@ -285,19 +286,23 @@ private:
     std::vector<std::string_view> parts_;
 };
 
+KvBase::OpenCheckpoint SimBase::checkpoint() {
+    if (!room_()) return {};
+    const auto copy = std::make_shared<SimBase>();
+    copy->become(*this);
+    return [copy] { return copy; };
+}
+
 std::shared_ptr<Snapshot> SimBase::snapshot(std::shared_ptr<Attachments> attachments,
                                             const SnapshotOptions& options) {
-    if (!room_()) return nullptr;
     for (const std::string& key : rotten_) read(key);  // all is verified before it is sent
     if (attachments) {
         const auto history = std::make_shared<SimBase>();
         history->notes_ = notes_;
         attachments->read_history_from(history);
     }
-    SimBase copy;
-    copy.become(*this);
-    if (!options.with_history) copy.remove_segments(0, UINT64_MAX);
-    return std::make_shared<Copy>(copy.to_bytes(), progress_.applied, std::move(attachments));
+    if (!options.with_history) remove_segments(0, UINT64_MAX);
+    return std::make_shared<Copy>(to_bytes(), progress_.applied, std::move(attachments));
 }
 
 std::unique_ptr<IncomingSnapshot> SimBase::receive() {

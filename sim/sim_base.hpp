@@ -45,6 +45,7 @@ public:
 
     KvProgress progress() override { return progress_; }
 
+    OpenCheckpoint checkpoint() override;
     std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
                                        const SnapshotOptions& options) override;
     std::unique_ptr<IncomingSnapshot> receive() override;

@@ -67,14 +67,8 @@ WallTime SimContext::wall_time() const {
     return node_.clock().wall_at(world_.schedule().now());
 }
 
-void SimContext::run_in_background(JobId id, JobWork work) {
-    using Thread = SimNode::Thread;
-    const Thread thread = self_.actor == ActorName::storage ? Thread::storage_jobs : Thread::jobs;
-    node_.start_job(self_.actor, id, thread, std::move(work));
-}
-
-void SimContext::read_in_background(JobId id, JobWork work) {
-    node_.start_job(self_.actor, id, SimNode::Thread::reads, std::move(work));
+void SimContext::run_in_background(JobId id, JobKind kind, JobWork work) {
+    node_.start_job(self_.actor, id, kind, std::move(work));
 }
 
 void SimContext::log(LogLevel level, std::string_view text) {

@@ -37,8 +37,7 @@ public:
     Moment now() const override;
     WallTime wall_time() const override;
     std::uint64_t random(std::uint64_t bound) override { return random_.below(bound); }
-    void run_in_background(JobId id, JobWork work) override;
-    void read_in_background(JobId id, JobWork work) override;
+    void run_in_background(JobId id, JobKind kind, JobWork work) override;
     void log(LogLevel level, std::string_view text) override;
     bool traced() const override;
     void mark(RequestId request, std::string_view text, const MarkFacts& facts) override;

@@ -546,11 +546,13 @@ void SimNode::start_timer(ActorName actor, TimerId id, std::uint32_t setting, Du
 
 // Jobs of one thread run one after the other. A job normally does its work at its end. Half of the
 // look-ups work at their start instead, so that the state changes before their results arrive.
-void SimNode::start_job(ActorName actor, JobId id, Thread thread, JobWork work) {
-    const bool reads = thread == Thread::reads;
-    const std::uint64_t which = reads ? id : kReadJobsEnd + static_cast<std::uint64_t>(thread);
-    const Duration longest =
-        thread == Thread::jobs ? world_.pace().job_max : read_takes(world_.pace(), random_);
+void SimNode::start_job(ActorName actor, JobId id, JobKind kind, JobWork work) {
+    const bool reads = kind == JobKind::read;
+    const std::uint64_t which =
+        kind == JobKind::ordered ? kOwnThreadJobsEnd + std::to_underlying(actor) : id;
+    const Duration longest = reads || actor == ActorName::storage
+                                 ? read_takes(world_.pace(), random_)
+                                 : world_.pace().job_max;
     auto& [waiting, until] = process_->jobs[which];
     if (reads && id >= state_job::kReadLookups.first && cache_random_.below(2) == 0)
         std::exchange(work, [] {})();

@@ -159,8 +159,7 @@ public:
     // When a message that the actor sends now goes out: storage's once its disk is done.
     Moment leaves_at(ActorName actor) const;
     void start_timer(ActorName actor, TimerId id, std::uint32_t setting, Duration after);
-    enum class Thread : std::uint8_t { jobs, reads, storage_jobs };
-    void start_job(ActorName actor, JobId id, Thread thread, JobWork work);
+    void start_job(ActorName actor, JobId id, JobKind kind, JobWork work);
     std::uint64_t next_trace_sequence() { return ++traced_; }
 
 private:

@@ -47,6 +47,7 @@ Result<SoleSurvivor> plan_sole_survivor(const Inspection& found, std::uint64_t r
         plan.configuration.members.front().disk = found.identity->disk;
         plan.configuration.cluster = random | 1;
         plan.configuration.formed = true;
+        plan.configuration.predecessors = lineage_of(now);
     }
     for (const Member& member : now.everybody())
         if (member.node != self) plan.configuration.removed.push_back(member.node);

@@ -24,8 +24,9 @@ function(raftbus_test name)
     endif()
     add_dependencies(test_programs ${name})
     if(short_sanitizer_run)
-        # An instrumented program starts slowly, so one process runs all of its tests.
-        add_test(NAME ${name} COMMAND ${name} --gtest_filter=-*KvTurns* WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+        # An instrumented program starts slowly, so one process runs all of its tests, except those that take minutes.
+        set(slowest *KvTurns*:Replicas.*:RangeWork.*:ScanProgress.*:*.HoldsAHundredThousandKeys)
+        add_test(NAME ${name} COMMAND ${name} --gtest_filter=-${slowest} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
         set_tests_properties(${name} PROPERTIES LABELS unit TIMEOUT 1800 COST 3 ${ARG_PROPERTIES})
     else()
         set(discovery ${name} TEST_PREFIX ${name}. NO_PRETTY_VALUES NO_PRETTY_TYPES
@@ -63,7 +64,7 @@ if(RAFTBUS_MACHINE)
     target_link_libraries(raftbus_test_machine PRIVATE raftbus::machine)
     set_target_properties(raftbus_test_machine PROPERTIES
         OUTPUT_NAME raftbus-test-machine RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-    target_compile_options(raftbus_test_machine PRIVATE -O2)  # bench/features/machine.py measures it.
+    target_compile_options(raftbus_test_machine PRIVATE -O2)
 
     find_package(SQLite3 QUIET)
     if(SQLite3_FOUND)

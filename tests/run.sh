@@ -19,7 +19,7 @@ main use. "extra" runs all other tests, and "all" runs both sets. These are the 
   system      real clusters: the protocols, failures, random faults, garbage
   seeds       200 simulated minutes, 50 that are replayed and checked against Raft, and the
               tests of sim_test that play many seeds
-  sanitizers  the unit tests and whole nodes under ASan and UBSan, and the bus under TSan
+  sanitizers  the unit tests and whole nodes under ASan and UBSan; the bus and whole nodes under TSan
   interop     the clients in other languages, and other programs that read our formats
   lint        the syntax of the benchmarks and planted bugs, clang-tidy, linters and type checkers
   quick       the unit tests, the source rules, 16 short seeds and a new user's path
@@ -27,7 +27,7 @@ main use. "extra" runs all other tests, and "all" runs both sets. These are the 
 PATTERN is a regular expression for the name of a test, a class, a file or a folder:
   tests/run.sh actors_test.Gateway
   tests/run.sh failover_test.AllDie
-  tests/run.sh sanitizers page_test
+  tests/run.sh sanitizers restart_test
 
 Ends with the skipped tests, and with a command for each failure that repeats it. The exit code is
 1 if anything failed. Leaves no node or file behind. tests/soak.sh has the long tests.
@@ -117,8 +117,9 @@ run_suite() {
     sanitizers)
         build dev test_programs
         build tsan bus_test
+        build tsan raftbus
         RAFTBUS_BIN='' run_tests dev -j "$(($(nproc) + 1))" # Instrumented nodes wait less.
-        run_tests tsan -L '^unit$'
+        RAFTBUS_BIN='' run_tests tsan -L '^(unit|system)$' -j 2
         return
         ;;
     esac
@@ -182,6 +183,7 @@ main() {
     local suite packages=(cmake/packages.txt cmake/packages-test.txt)
     read_arguments "$@"
     scratch=$(mktemp -d)
+    chmod 711 "$scratch" # Some tests run a program as another user.
     trap clean_up EXIT
     trap 'exit 130' INT
     trap 'exit 143' TERM HUP

@@ -13,19 +13,23 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh pauses [N]
        tests/soak.sh stalls [SECONDS]
        tests/soak.sh storm [SEEDS]
+       tests/soak.sh hardships [SEED]
        tests/soak.sh memory
        tests/soak.sh large [KEYS]
        tests/soak.sh bench
        tests/soak.sh permissions [N]
        tests/soak.sh clients [KILLS]
        tests/soak.sh patterns [SECONDS]
+       tests/soak.sh applications
        tests/soak.sh etcd [SECONDS]
        tests/soak.sh watches [N]
        tests/soak.sh robustness [SEEDS]
+       tests/soak.sh moves [SEEDS]
        tests/soak.sh etcd-switch [OBJECTS]
        tests/soak.sh kubeadm
        tests/soak.sh etcd-histories SEEDS FOLDER...
        tests/soak.sh etcd-advice
+       tests/soak.sh etcd-proxies
        tests/soak.sh node-advice
        tests/soak.sh kubernetes
        tests/soak.sh replay [SECONDS]
@@ -36,6 +40,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
        tests/soak.sh platforms [STEP...]
        tests/soak.sh packages
        tests/soak.sh unit
+       tests/soak.sh offsite
        tests/soak.sh upgrade [SECONDS [REVISION...]]
        tests/soak.sh fuzz [MINUTES]
        tests/soak.sh clang-tidy
@@ -50,17 +55,24 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               SECONDS (default 2). Tests about timing are spared
   robustness  checks every reply and event of three members of `raftbus etcd` against a model, under
               random faults, for SEEDS runs of 30 seconds (default 100)
+  moves       checks random sequences of restores, imports, mirrors and undos against a model, for
+              SEEDS runs (default 200)
   storm       sends random requests of all kinds to real nodes with tiny flushes, few open files and
               restarts, for each of SEEDS (default 1..50). Every node must apply everything
+  hardships   pairs each hardship, such as a slow link, with each task, such as a backup. SEED
+              (default 1) draws a second task for some pairs. Needs root, and Debian's nftables
   memory      fills every limit of real nodes that have 1 GiB of memory each
-  large       runs each load of `bench/compare.sh --large` on real nodes with KEYS keys, and fails
+  large       runs each load of `bench/native.py` on real nodes with KEYS keys, and fails
               if a request does (default 100000000, which needs about 70 GB of disk)
-  bench       runs each load and figure of `bench/compare.sh` briefly, and fails if one cannot be measured
+  bench       runs each load and figure of `bench/native.py` briefly, and fails if one cannot be measured
   permissions sends N drawn requests under drawn roles to real nodes (default 10000000)
   clients     kills the leader under the Python, JavaScript, C++ and C clients, KILLS times for each
               (default 1000), after 10000 writes each time
-  patterns    runs locks, elections and local copies of the installed Python and JavaScript packages
+  patterns    runs locks, semaphores, elections and local copies of the libraries and the command line
               through kills, compactions, tenfold overload and a restore, for SECONDS (default 600)
+  applications
+              runs an application of each client through the procedures of the operator's manual.
+              Needs root. RAFTBUS_OLD_BIN names the release that the nodes are upgraded from
   etcd        runs etcd's Go client, kube-apiserver and Patroni on the etcd port under faults,
               SECONDS each (default 60), and then a control plane with 20,000 objects through
               restarts and a replaced member. Needs Debian's etcd-server, patroni, python3-etcd and
@@ -78,6 +90,9 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               kubeadm's flags, a dead voter, a damaged member and a kind of certificate. One FOLDER
               needs etcdutl 3.5
   etcd-advice follows the advice of raftbus etcd with static flags, kubeadm's flags and --wal-dir
+  etcd-proxies
+              runs a member behind HAProxy and nginx, in their TCP and HTTP modes. Needs Debian's curl,
+              haproxy, nginx and libnginx-mod-stream
   node-advice follows the advice of raftbus node in situations that take long to provoke
   kubernetes  installs, upgrades and scales the Helm chart on a real control plane, and runs its pods
               in namespaces. Needs root, and Debian's bubblewrap, dnsmasq-base and iproute2;
@@ -99,6 +114,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               systemd; plays the Dockerfile and the compose file. Needs root
   unit        tests launch/raftbus.service with build/raftbus under a real systemd, without building
               anything. Needs root
+  offsite     follows the manual's page on backups in S3 under a real systemd. Needs root, and Debian's
+              age and rclone; micromamba installs conda-forge's minio-server in build/
   upgrade     builds earlier revisions (default: tests/system/upgrades/old_releases.txt) with Debian's
               g++. Takes a cluster of the previous release to build/raftbus, back, and there again,
               node by node under load; it stays mixed under faults for SECONDS (default 3600).
@@ -108,8 +125,7 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
   clang-tidy  looks for suspicious code in all sources (.clang-tidy)
   planted     checks that the simulator finds each deliberate bug of tests/planted
   sanitized   runs all C++ tests with every source instrumented by ASan and all checks of UBSan
-  races       runs whole nodes under TSan, with reader threads, history, etcd calls and HTTP, for
-              SECONDS (default 60)
+  races       repeats CI's run of whole nodes under TSan for SECONDS (default 60)
   strict      checks each source of the program alone, and treats warnings as errors
 
   TIME    how long: 30m, 8h (default 1h)
@@ -165,6 +181,12 @@ if [[ ${1:-} == storm ]]; then
     RAFTBUS_STORM_SEEDS=${2:-1..50} exec "$python" tests/system/run.py storm_test
 fi
 
+if [[ ${1:-} == hardships ]]; then
+    require nftables
+    cd "$top"
+    RAFTBUS_HARDSHIPS_SEED=${2:-1} exec "$python" tests/system/run.py hardships_test
+fi
+
 if [[ ${1:-} == memory ]]; then
     cd "$top"
     exec "$python" tests/system/run.py memory_soak
@@ -212,6 +234,12 @@ if [[ ${1:-} == robustness ]]; then
         exec "$python" tests/system/run.py robustness_test
 fi
 
+if [[ ${1:-} == moves ]]; then
+    cd "$top"
+    RAFTBUS_MOVES_SEEDS=${2:-200} RAFTBUS_SEED=${RAFTBUS_SEED:-$RANDOM} \
+        exec "$python" tests/system/run.py moves_model_test
+fi
+
 if [[ ${1:-} == etcd-switch || ${1:-} == kubeadm ]]; then
     if ! command -v etcd >/dev/null || ! command -v etcdutl >/dev/null; then
         echo "tests/soak.sh: put etcd, etcdctl and etcdutl 3.5 or later into PATH" >&2
@@ -223,7 +251,8 @@ if [[ ${1:-} == etcd-switch || ${1:-} == kubeadm ]]; then
     export RAFTBUS_KUBE_BIN=$PWD/build/kubernetes/bin
     [[ $1 == etcd-switch ]] || exec "$python" tests/system/run.py kubeadm_soak
     RAFTBUS_KUBE_OBJECTS=${2:-2000} \
-        exec "$python" tests/system/run.py etcd_access_test etcd_rehearsal_test etcd_takeover_test etcd_switch_soak
+        exec "$python" tests/system/run.py etcd_access_test etcd_rehearsal_test etcd_takeover_test etcd_snapshot_test \
+            etcd_switch_soak
 fi
 
 if [[ ${1:-} == etcd-advice ]]; then
@@ -231,9 +260,20 @@ if [[ ${1:-} == etcd-advice ]]; then
     exec "$python" tests/system/run.py etcd_advice_soak
 fi
 
+if [[ ${1:-} == etcd-proxies ]]; then
+    require curl haproxy nginx libnginx-mod-stream
+    cd "$top"
+    PATH=$PATH:/usr/sbin exec "$python" tests/system/run.py etcd_proxies_soak
+fi
+
 if [[ ${1:-} == node-advice ]]; then
     cd "$top"
     exec "$python" tests/system/run.py node_advice_soak
+fi
+
+if [[ ${1:-} == applications ]]; then
+    cd "$top"
+    exec "$python" tests/system/run.py applications_soak
 fi
 
 if [[ ${1:-} == etcd-histories ]]; then
@@ -280,7 +320,14 @@ if [[ ${1:-} == packages ]]; then
 fi
 
 if [[ ${1:-} == unit ]]; then
-    exec "$top/tests/packages/unit.sh"
+    exec "$top/tests/packages/unit.sh" tests/packages/service.sh
+fi
+
+if [[ ${1:-} == offsite ]]; then
+    require age rclone
+    cd "$top"
+    [[ -d build/minio ]] || micromamba create -y -q -p "$PWD/build/minio" -c conda-forge minio-server
+    exec tests/packages/unit.sh tests/packages/offsite.sh docs/operations/offsite.md build/minio/bin/minio
 fi
 
 if [[ ${1:-} == replay ]]; then
@@ -387,18 +434,16 @@ if [[ ${1:-} == fuzz ]]; then
     exit
 fi
 
-if [[ ${1:-} == large ]]; then
+if [[ ${1:-} == large || ${1:-} == bench ]]; then
     cd "$top"
-    bench/compare.sh --only raftbus --large "${2:-100000000}" --rounds 1 --out build/soak-large
-    if grep 'with errors' build/soak-large/table.md >&2; then
-        echo "tests/soak.sh: requests of these loads failed; the lines above have their codes" >&2
-        exit 1
+    if [[ -z ${RAFTBUS_BIN:-} ]]; then
+        cmake --preset release
+        cmake --build --preset release --target raftbus
     fi
-    exit
-fi
-
-if [[ ${1:-} == bench ]]; then
-    exec "$top/bench/compare.sh" --only raftbus --quick --out "$top/build/soak-bench"
+    export TMPDIR=${TMPDIR:-/var/tmp}
+    [[ $1 == large ]] || exec bench/native.py --beside none --rounds 1 --seconds 1 --divisor 10
+    # The three nodes share this budget.
+    RAFTBUS_MEMORY=1536MiB exec bench/native.py --beside none --rounds 1 --parts loads --keys "${2:-100000000}"
 fi
 
 if [[ ${1:-} == clang-tidy ]]; then

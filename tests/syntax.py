@@ -19,7 +19,7 @@ BUILD = ROOT / "build/syntax"
 # The objects in these folders of the build belong to no target of a suite.
 UNBUILT_FOLDERS = ("bench/", "tests/planted/")
 # Scripts compile these sources without CMake, and the fuzzers' build compiles the last one.
-LOOSE_SOURCES = ("bench/features/delay.cpp", "tests/platforms/crc32c_check.cpp", "tests/fuzz/fuzz_seeds.cpp")
+LOOSE_SOURCES = ("bench/slow_disk.cpp", "tests/platforms/crc32c_check.cpp", "tests/fuzz/fuzz_seeds.cpp")
 
 
 def configure() -> None:

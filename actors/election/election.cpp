@@ -134,7 +134,7 @@ void Election::start_election(const StartElection& task, const LogStatus& status
     role_ = Candidate{VoteTally(status.configuration), status.last, task.cause};
     if (task.forced()) changes_.lost(LeaderLoss::handover);
     transfer_timeout_.stop();
-    election_timeout_.start(draw_timeout());
+    election_timeout_.start(draw_campaign_timeout());
     context_.report(LogLevel::info,
                     {task.forced() ? Incident::campaigns_at_once : Incident::campaigns, term()},
                     "candidate in " + term_text(term()) +
@@ -171,7 +171,7 @@ void Election::decide_vote(const HandleRequestVote& task, const LogStatus& statu
     if (task.request.term == term() && free && !status.forgetful &&
         task.request.last.at_least_as_up_to_date_as(status.last)) {
         hard_state_.vote = candidate;
-        election_timeout_.start(draw_timeout());
+        election_timeout_.start(draw_campaign_timeout());
     }
     save(HandleRequestVote{task.request, task.asked, status.nearly_full});  // then the reply
 }
@@ -213,7 +213,9 @@ void Election::become_leader() {
 // Refused, so others are there: try again soon, but later each time. If nobody answers, the
 // election timeout ends the campaign.
 void Election::campaign_failed(std::string_view why) {
+    const bool keeps_its_timeout = is<Candidate>() && campaign_stretch(leaderless_terms_) > 1;
     become_follower(why);
+    if (keeps_its_timeout) return;  // A quick retry would split the vote again.
     if (!may_jump_the_timeout()) return election_timeout_.start(draw_timeout());
     const Duration pause = retry_pause(failures_++);
     const Duration jittered = pause + Duration(context_.random(pause.count()));
@@ -290,6 +292,7 @@ void Election::on(const Fenced& fenced, const Envelope&) {
 
 void Election::enter_term(Term term) {
     hard_state_ = {term, NodeId()};
+    ++leaderless_terms_;
     become_follower("saw the newer term " + std::to_string(term.value));
     set_leader(NodeId());
 }
@@ -507,6 +510,7 @@ void Election::set_leader(NodeId leader) {
         changes_.found(term());
         transfer_timeout_.stop();
         leaderless_.led();
+        leaderless_terms_ = 0;
     }
     leader_ = leader;
     const LeaderChanged news{term(), leader};
@@ -533,6 +537,10 @@ bool Election::leader_is_heard(const LogStatus& status) const {
 Duration Election::draw_timeout() {
     const auto spread = options_.election_timeout_max - options_.election_timeout_min;
     return options_.election_timeout_min + Duration(context_.random(spread.count() + 1));
+}
+
+Duration Election::draw_campaign_timeout() {
+    return draw_timeout() * campaign_stretch(leaderless_terms_);
 }
 
 }  // namespace raftbus

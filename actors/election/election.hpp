@@ -147,6 +147,7 @@ private:
     void maybe_log_leaderless();
     void maybe_stopped();
     Duration draw_timeout();
+    Duration draw_campaign_timeout();
     bool leader_is_heard(const LogStatus& status) const;
     bool voter() const { return std::ranges::contains(voters_, self_); }
     // Diss. §4.2.2: until the configuration without it is committed, a node that is leaving may be
@@ -179,8 +180,9 @@ private:
     TaskQueue waiting_;
     std::variant<std::monostate, Fencing, Saving> under_way_;
     StorageNumber last_request_;
-    unsigned failures_ = 0;  // campaigns lost in a row
-    Leaderless leaderless_;  // what to log while no leader is heard
+    unsigned failures_ = 0;          // campaigns lost in a row
+    unsigned leaderless_terms_ = 0;  // terms entered since a leader was last known
+    Leaderless leaderless_;          // what to log while no leader is heard
     LeaderChanges changes_;
     bool stopping_ = false;
     // timers
@@ -189,7 +191,8 @@ private:
     Timer stop_timeout_;
     RAFTBUS_STATE(hard_state_, saved_, role_, leader_, leader_told_, voters_, needed_, connected_,
                   waiting_, under_way_, last_request_, failures_, leaderless_, changes_, stopping_,
-                  election_timeout_, transfer_timeout_, stop_timeout_, succession_);
+                  election_timeout_, transfer_timeout_, stop_timeout_, succession_,
+                  leaderless_terms_);
 };
 
 }  // namespace raftbus

@@ -50,4 +50,13 @@ inline Duration retry_pause(unsigned failures) {
     return kRetryFirst * (1U << std::min(failures, kRetryDoublings));
 }
 
+// Returns the factor for the timeout of a candidate and its voters. A campaign needs a sync of the
+// candidate and then one of a voter, which can take longer than any fixed timeout. One split vote
+// is ordinary, so the timeout doubles from the third term in a row that has no leader.
+inline unsigned campaign_stretch(unsigned leaderless_terms) {
+    constexpr unsigned kOrdinaryTerms = 2, kDoublingsMax = 4;
+    return 1U << (std::clamp(leaderless_terms, kOrdinaryTerms, kOrdinaryTerms + kDoublingsMax) -
+                  kOrdinaryTerms);
+}
+
 }  // namespace raftbus

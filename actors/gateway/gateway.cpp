@@ -89,6 +89,7 @@ Gateway::Gateway(Context& context, const GatewayOptions& options)
       elections_(context, timers_, in_flight_, replies_),
       snapshots_(context, in_flight_, replies_),
       backups_(context, replies_),
+      views_(context, replies_),
       audits_(context, replies_),
       members_(context, timers_, options_, in_flight_, replies_),
       watches_(context, timers_, options_, in_flight_, replies_),
@@ -293,7 +294,9 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
             [&](const client::Log& log) { log_.add(key, log); },
             [&](const client::Elect& elect) { elections_.add(key, elect); },
             [&](const client::Snapshot&) { snapshots_.add(key); },
-            [&](const client::Backup& backup) { backups_.add(key, backup); },
+            [&](const client::Backup& backup) {
+                backup.of_view() ? views_.add(key, backup) : backups_.add(key, backup);
+            },
             [&](const client::Demote& demote) { change(change_of(demote)); },
             [&](const client::Add& add) { change(change_of(add)); },
             [&](const client::Update& update) { change(change_of(update)); },
@@ -307,7 +310,8 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
             [&](const client::Keys& keys) {
                 if (const auto refusal = access_.refusal_to_list(caller))
                     return replies_.give(key, *refusal);
-                replies_.give(key, client::KeysReply{access_.keys.keyring(), keys.name});
+                replies_.give(key, client::KeysReply{access_.keys.keyring(), keys.name,
+                                                     access_.previous_uses()});
             },
             [&](const client::ChangeKey& wanted) { change_keyring(key, wanted, caller); },
             [&](const client::Watch& watch) { watches_.add(key, watch); },

@@ -7,20 +7,21 @@
 // its deadline, whichever comes first. Must not know: sockets; how Raft works; what a command does.
 //
 // Takes: ClientRequests, RepliesTaken, StreamsTaken, ClientsConnected, LongestTurn, PeerUp,
-//   PeerLost, PeerSpeaks, PeersUnreachable, AskReport, Stop (bus);
+//   PeerLost, PeerBusy, PeerSpeaks, PeersUnreachable, AskReport, Stop (bus);
 //   LeaderChanged, ElectionReport (election);
 //   CampaignReply (elections of all nodes); ReplicatorReport, StateFlushed, ClusterChanged,
 //   FoundersAwaited (replicator); ReadIndexReply, ReadRefused (its own or the leader's
 //   replicator); ProposeRefused, BodyPieceReply, MembersChanged, ChangeRefused (the leader's
 //   replicator); StateRead, OutcomesReady, StateReport,
-//   StateJudged, BackupRead, AuditRead, KeyringChanged, SettingsChanged, Watching, WatchEvents,
-//   WatchEnded (state machine); LogRead (storage); Introduction, NodeKeys (peers' gateways).
+//   StateJudged, BackupRead, ViewRead, AuditRead, KeyringChanged, SettingsChanged, Watching,
+//   WatchEvents, WatchEnded (state machine); LogRead (storage); Introduction, NodeKeys (peers'
+//   gateways).
 // Sends: ClientReplies, StreamReplies, KeysInForce, GatewayReport, Stopped (bus);
 //   Campaign (elections of all nodes); ReadIndex (its own or the leader's replicator);
 //   Propose, BodyPiece, ChangeMembers (the leader's replicator); AskReport
-//   (election, replicator, state machine); ReadState, DropRead, ReadBackup, ReadAudit, FlushState,
-//   Watch, Unwatch, WatchCredit (state machine); ReadLog (storage); Introduction, NodeKeys (peers'
-//   gateways).
+//   (election, replicator, state machine); ReadState, DropRead, ReadBackup, ReadView, CloseView,
+//   ReadAudit, FlushState, Watch, Unwatch, WatchCredit (state machine); ReadLog (storage);
+//   Introduction, NodeKeys (peers' gateways).
 #pragma once
 
 #include <string>
@@ -43,6 +44,7 @@
 #include "actors/gateway/status.hpp"
 #include "actors/gateway/version_gate.hpp"
 #include "actors/gateway/version_wait.hpp"
+#include "actors/gateway/views.hpp"
 #include "actors/gateway/watches/watches.hpp"
 #include "actors/gateway/writes.hpp"
 #include "actors/timer.hpp"
@@ -57,7 +59,7 @@ using GatewayInbox =
              MembersChanged, ChangeRefused, BackupRead, StateJudged, RepliesTaken, ClientsConnected,
              LongestTurn, PeersUnreachable, ClusterChanged, PeerSpeaks, Watching, WatchEvents,
              WatchEnded, StreamsTaken, BodyPieceReply, KeyringChanged, NodeKeys, AuditRead,
-             AskReport, SettingsChanged>;
+             AskReport, SettingsChanged, PeerBusy, ViewRead>;
 
 class Gateway : public ActorOf<Gateway, GatewayInbox> {
 public:
@@ -81,6 +83,7 @@ public:
     void on(const ReplicatorReport& report, const Envelope& envelope);
     void on(const StateReport& report, const Envelope& envelope);
     void on(const PeerUp& peer, const Envelope& envelope);
+    void on(const PeerBusy& busy, const Envelope&) { writes_.on_peer_busy(busy.peer); }
     void on(const PeerLost& peer, const Envelope& envelope);
     void on(const Stop& stop, const Envelope& envelope);
     void on(const StateJudged& judged, const Envelope& envelope);
@@ -106,10 +109,12 @@ public:
     }
     void on(const MembersChanged& changed, const Envelope&) {
         members_.on_changed(changed, status_.described(changed.members));
+        access_.keys.on(changed);
     }
     void on(const ChangeRefused& refused, const Envelope&) { members_.on_refused(refused); }
     void on(const StateFlushed& flushed, const Envelope&) { snapshots_.on_flushed(flushed); }
     void on(const BackupRead& read, const Envelope&) { backups_.on_read(read); }
+    void on(const ViewRead& read, const Envelope&) { views_.on_read(read); }
     void on(const Watching& watching, const Envelope&) { watches_.on_news(watching); }
     void on(const WatchEnded& ended, const Envelope&) { watches_.on_news(ended); }
     void on(const StreamsTaken& taken, const Envelope&) { watches_.on_taken(taken); }
@@ -198,6 +203,7 @@ private:
     GatewayElections elections_;
     GatewaySnapshots snapshots_;
     GatewayBackups backups_;
+    GatewayViews views_;
     GatewayAudits audits_;
     GatewayMembers members_;
     GatewayWatches watches_;
@@ -208,8 +214,8 @@ private:
     Timer stop_;  // It ends the requests that were in flight at a stop or a removal.
     RAFTBUS_STATE(options_, limits_, requests_taken_, leader_, applied_, unserved_, phase_,
                   versions_, catch_up_, in_flight_, replies_, writes_, reads_, renewals_, status_,
-                  log_, elections_, snapshots_, backups_, audits_, members_, watches_, access_,
-                  version_wait_, deadline_, stop_);
+                  log_, elections_, snapshots_, backups_, views_, audits_, members_, watches_,
+                  access_, version_wait_, deadline_, stop_);
 };
 
 }  // namespace raftbus

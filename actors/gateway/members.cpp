@@ -56,6 +56,8 @@ MemberChange change_of(const client::Demote& demote) {
             {.node = demote.node, .voter = !demote.learner, .disk = demote.disk}};
 }
 MemberChange change_of(const client::Incarnate& incarnate, std::uint64_t random) {
+    if (!incarnate.succeeds.empty())
+        return {.kind = ChangeKind::succeed, .predecessors = ids_in(incarnate.succeeds)};
     return {.kind = incarnate.skip_only ? ChangeKind::skip : ChangeKind::incarnate,
             .incarnation = incarnate.skip_only ? 0 : next_incarnation(random, {}, {}).id,
             .above = incarnate.above,

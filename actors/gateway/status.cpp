@@ -167,6 +167,7 @@ void GatewayStatus::answer(const Asked& asked) {
         .overload = to_string(overload_()),
         .stalled = asked.state->stalled,
         .founding = founding_,
+        .predecessors = asked.replicator->predecessors,
     };
     if (asked.for_bus) tell_bus(asked, status);
     for (const RequestKey key : asked.keys) {

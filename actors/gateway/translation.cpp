@@ -213,6 +213,7 @@ RangeQuery range_query_of(const client::Scan& scan, const GatewayOptions& option
     query.scan.reverse = scan.reverse;
     query.scan.with_version = scan.with_version;
     query.scan.with_size = scan.with_size;
+    query.scan.with_crc = scan.with_crc;
     query.pin = scan.pin;
     query.on_trial = true;
     return query;

@@ -277,6 +277,13 @@ void GatewayWrites::on_peer_up(NodeId peer) {
     if (peer == leader_.leader) repeat();
 }
 
+// Copies of what is still on a slow link would only lengthen its queue.
+void GatewayWrites::on_peer_busy(NodeId peer) {
+    if (peer != leader_.leader) return;
+    sampling_.repeated = context_.now();
+    if (body_) body_->still_under_way(context_.now());
+}
+
 void GatewayWrites::repeat() {
     resume_retries({}, proposals_.newest());
     huge_.clear();

@@ -2,9 +2,9 @@
 // writes: takes writes to the leader, and tells their clients the outcome.
 //
 // Owns: when to propose, to whom, and when to try again. Takes ProposeRefused, OutcomesReady,
-// LeaderChanged, PeerUp, BodyPieceReply, ReplicatorReport; sends Propose, AskReport, and the pieces
-// of huge bodies. write_failures.hpp lists how a write fails. Must not know: what the commands say
-// (proposals.hpp keeps them).
+// LeaderChanged, PeerUp, PeerBusy, BodyPieceReply, ReplicatorReport; sends Propose, AskReport, and
+// the pieces of huge bodies. write_failures.hpp lists how a write fails. Must not know: what the
+// commands say (proposals.hpp keeps them).
 #pragma once
 
 #include <array>
@@ -43,6 +43,7 @@ public:
     // `applied` is the last entry whose outcomes the gateway has received.
     void on_report(const ReplicatorReport& report, LogIndex applied);
     void on_peer_up(NodeId peer);
+    void on_peer_busy(NodeId peer);
     void on_pieces(const BodyPieceReply& reply);
     // Call it once the cluster has a version that this node supports. No write may come earlier.
     void on_floor_reached() { floor_reached_ = true; }

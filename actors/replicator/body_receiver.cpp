@@ -46,6 +46,11 @@ void BodyReceiver::on(const Sideloaded& done) {
     }
 }
 
+void BodyReceiver::arriving_from(NodeId node) {
+    if (const auto found = bodies_.find(node); found != bodies_.end())
+        found->second.heard = context_.now();
+}
+
 std::optional<SharedBytes> BodyReceiver::take(NodeId from, const BodyName& name) {
     const auto found = bodies_.find(from);
     if (found == bodies_.end() || found->second.state.name != name || !found->second.whole())

@@ -19,13 +19,16 @@ class BodyReceiver {
 public:
     static constexpr std::size_t kSendersMax = 4;             // further ones have to try again
     static constexpr std::uint64_t kBodyBytesMax = 64 << 20;  // as of a frame between nodes
-    static constexpr Duration kKeepFor = std::chrono::seconds(10);
+    // On a slow link, the entry waits behind all that was sent during the body's last pieces.
+    static constexpr Duration kKeepFor = std::chrono::seconds(60);
 
     explicit BodyReceiver(Context& context) : context_(context) {}
 
     // A gateway's body is ready when it is whole; a leader's when storage has written it, too.
     void on(const BodyPiece& piece, Address from);
     void on(const Sideloaded& done);
+    // A slow link carries a message of that node, which may be the next piece.
+    void arriving_from(NodeId node);
     // Hands the body over; nullopt if it is not here, or not all of it.
     std::optional<SharedBytes> take(NodeId from, const BodyName& name);
     // Drops the bodies of which nothing was heard for kKeepFor.

@@ -329,7 +329,7 @@ void Replicator::on(const RemovalTold& told, const Envelope&) {
     removed_ = true;
     context_.log(LogLevel::error, to_text(told.by) +
                                       " says that this node was removed from the cluster: stop it "
-                                      "and delete its data");
+                                      "and move its data away");
     news_.removed();
 }
 
@@ -500,6 +500,14 @@ void Replicator::on(const PeerLost& lost, const Envelope&) {
     if (following().leader() == lost.peer) leader_heard_.reset();
 }
 
+// Part of a leader's message counts like a whole one. This node's own bytes do not: it would keep
+// sending them to a leader that has stepped down.
+void Replicator::on(const PeerBusy& busy, const Envelope&) {
+    if (busy.incoming) bodies_.arriving_from(busy.peer);
+    if (Leader* leading = this->leading()) return leading->on(busy);
+    if (busy.incoming && following().leader() == busy.peer) leader_heard(busy.peer);
+}
+
 // ---- the rest
 
 void Replicator::on_heartbeat_timer() {
@@ -557,7 +565,8 @@ void Replicator::on(const AskReport& ask, const Envelope& envelope) {
                       .epoch = configuration.epoch,
                       .highest_removed =
                           configuration.removed.empty() ? NodeId() : configuration.removed.back(),
-                      .alarms = leads() ? leading()->alarms() : following().alarms()});
+                      .alarms = leads() ? leading()->alarms() : following().alarms(),
+                      .predecessors = committed.predecessors});
 }
 
 LogIndex Replicator::matched() const {

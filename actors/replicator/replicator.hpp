@@ -13,7 +13,7 @@
 //   InstallSnapshotReply, NewerTerm, TransferLeadership, BodyPiece, BodyPieceReply, ReadIndexReply,
 //   ReadRefused (network); Propose, ChangeMembers (gateways of all nodes); ReadIndex (the same, and
 //   followers' replicators);
-//   AskReport (gateway); PeerUp, PeerLost, PeerSpeaks, RemovalTold, KeptOut (bus).
+//   AskReport (gateway); PeerUp, PeerLost, PeerBusy, PeerSpeaks, RemovalTold, KeptOut (bus).
 // Sends: Fenced, TermSeen, LeaderHeard (election); NewerTerm, ReadIndex (peers); ProposeRefused,
 //   ReadRefused, ChangeRefused (gateways of all nodes); ReadIndexReply, ReplicatorReport,
 //   StateFlushed, FoundersAwaited (gateway); LogCompacted (state machine); and what Follower,
@@ -50,7 +50,7 @@ using ReplicatorInbox =
              SnapshotRead, SnapshotWritten, StateInstalled, Flushed, Compacted, ChangeMembers,
              RemovalTold, CompareDigestReply, StateJudged, PeerSpeaks, KeptOut, BodyPiece,
              BodyPieceReply, Sideloaded, LogRoom, PromiseSaved, MachineHashed, AskToSave,
-             ReadIndexReply, ReadRefused>;
+             ReadIndexReply, ReadRefused, PeerBusy>;
 
 class Replicator : public ActorOf<Replicator, ReplicatorInbox> {
 public:
@@ -86,6 +86,7 @@ public:
     void on(const ReadRefused&, const Envelope&);
     void on(const AskReport&, const Envelope&);
     void on(const PeerUp&, const Envelope&);
+    void on(const PeerBusy&, const Envelope&);
     void on(const PeerLost&, const Envelope&);
     void on(const InstallSnapshot&, const Envelope&);
     void on(const InstallSnapshotReply&, const Envelope&);

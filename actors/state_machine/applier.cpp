@@ -149,7 +149,7 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     const std::size_t before = outcomes_.size();
     const KvParts& parts = state_.parts();
     for (ChangeTrail* trail : trails())
-        sink = trail->sink(batch, !mid_batch(), parts.incarnation.id, sink);
+        sink = trail->sink(batch, !mid_batch(), parts.incarnation.id, pacer_.work(), sink);
     state_.tell_changes_to(sink);
     const bool complete = state_.apply_some(batch, ours ? &outcomes_ : nullptr, pacer_.work());
     bound_answers(before);
@@ -164,7 +164,7 @@ bool Applier::execute(const Batch& batch, ChangeSink* sink) {
     }
     if (!complete) {
         if (has_advanced(batch_stops_, pacer_.work().spent() - spent)) ++advances_;
-        reader_.fetch();
+        reader_.fetch_for_applier();
         const bool skips = !state_.values().awaited() && awaits_scan_job(pacer_, pacer_.work());
         stage_ = skips ? Stage::awaits_skip : Stage::mid_batch;
         return false;

@@ -126,6 +126,18 @@ void AuditTrail::read_before(LogIndex first) {
     const AuditRead gap{.records = {audit_gap(query.from, first.previous())}, .next = first};
     if (!writer().files() || query.refused) return answer(gap);  // The files have no refusals.
     writer().write();
+    // The read must see the pending writes, but no later write may wait for the read.
+    const auto read = [this, gap] {
+        read_files(gap);
+        return JobOutcome();
+    };
+    jobs_.run(
+        {.id = state_job::kWriteAudit, .token = StateToken::none(), .work = [] {}, .done = read});
+}
+
+// `gap` is the answer if the files have nothing either.
+void AuditTrail::read_files(const AuditRead& gap) {
+    const ReadAudit& query = questions_.front().query;
     const auto page = std::make_shared<AuditRead>(gap);
     auto work = [page, files = writer().files(), query] {
         auto read = files->read(query);

@@ -38,6 +38,7 @@ private:
 
     void ask_log();
     void read_before(LogIndex first);
+    void read_files(const AuditRead& gap);
     void answer(AuditRead page);
 
     Context& context_;

@@ -3,7 +3,7 @@
 
 namespace raftbus {
 
-ChangeSink* ChangeTrail::sink(const Batch& batch, bool fresh, std::uint64_t incarnation,
+ChangeSink* ChangeTrail::sink(const Batch& batch, bool fresh, std::uint64_t incarnation, Work& work,
                               ChangeSink* next) {
     if (fresh && writer_.wants(batch.header)) {
         batch_ = batch.header;
@@ -11,6 +11,7 @@ ChangeSink* ChangeTrail::sink(const Batch& batch, bool fresh, std::uint64_t inca
         writer_.begin_batch();
         begin_batch(batch, lines_);
     }
+    work_ = &work;
     next_ = next;
     return batch_ ? this : next;
 }
@@ -54,7 +55,11 @@ void ChangeTrail::abandon() {
 }
 
 void ChangeTrail::on_change(const Change& change) {
+    // Escaping a binary value takes ten times as long as applying it.
+    constexpr std::uint64_t kLineBytesPerUnit = 8;
+    const std::size_t before = lines_.size();
     add_change(change, lines_);
+    work_->spend((lines_.size() - before) / kLineBytesPerUnit);
     if (next_) next_->on_change(change);
 }
 

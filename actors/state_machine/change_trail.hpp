@@ -9,6 +9,7 @@
 #include "actors/state_machine/trail_writer.hpp"
 #include "messages/raft/batch.hpp"
 #include "storage/commands/changes.hpp"
+#include "storage/kv/work.hpp"
 
 namespace raftbus {
 
@@ -22,8 +23,10 @@ public:
     const TrailWriter& writer() const { return writer_; }
 
     // Returns the sink for the batch's changes, which also reach `next` unless that is null.
-    // `fresh` means that none of the batch is applied yet. `incarnation` is the state's.
-    ChangeSink* sink(const Batch& batch, bool fresh, std::uint64_t incarnation, ChangeSink* next);
+    // `fresh` means that none of the batch is applied yet. `incarnation` is the state's. Writing
+    // the line of a change spends from `work`, which must outlive the turn.
+    ChangeSink* sink(const Batch& batch, bool fresh, std::uint64_t incarnation, Work& work,
+                     ChangeSink* next);
     // Call one of these two methods after each turn of that batch.
     void paused();
     void applied(std::uint64_t incarnation);
@@ -62,6 +65,7 @@ private:
 
     TrailWriter writer_;
     ChangeSink* next_ = nullptr;
+    Work* work_ = nullptr;              // It is set while a batch is being applied.
     std::optional<BatchHeader> batch_;  // The batch that is being applied, if the writer wants it.
     std::uint64_t incarnation_ = 0;     // The state's incarnation before that batch.
     std::string lines_, late_lines_;    // The writer has not taken these yet.

@@ -15,6 +15,11 @@ constexpr Duration kFlushDeletionsAfter = std::chrono::seconds(10);
 
 }  // namespace
 
+void Flusher::draw_limits() {
+    constexpr std::uint64_t kPerMilleMax = 250;
+    state_.lower_flush_limits(context_.random(kPerMilleMax + 1));
+}
+
 std::optional<StateJob> Flusher::prepare(bool may_begin) {
     if (may_begin && !deletions_.running() && state_.flush_frees_space())
         deletions_.start(kFlushDeletionsAfter);
@@ -59,14 +64,14 @@ void Flusher::save_machine() {
 
 // Returns true if a flush is due. Requests are answered at once if everything is flushed already.
 bool Flusher::begin() {
-    const bool asked = !asks_.empty() || backups_.wants_flush();
+    const bool asked = !asks_.empty() || readers_.wants_flush();
     if (retry_.running() || (!asked && !state_.wants_flush())) return false;
     // A postponed flush writes what was applied back then, so a new backup needs the next flush.
-    if (!postponed_) backups_.flushing(state_.digest(), state_.clock());
+    if (!postponed_) readers_.flushing(state_.digest(), state_.clock());
     if (asked && !postponed_ && state_.flushed() == state_.applied() &&
         !state_.machine().save_due()) {
         for (const std::uint64_t ask : std::exchange(asks_, {})) send_flushed(ask);
-        backups_.flushed();
+        readers_.flushed();
         return false;
     }
     deletions_.stop();
@@ -82,11 +87,12 @@ void Flusher::finish(bool damaged) {
     const bool written = state_.end_flush();
     if (damaged) return;
     if (!written) return postpone();
+    draw_limits();
     times_.add(context_.now() - writing.begun);
     if (std::exchange(postponed_, false))
         context_.log(LogLevel::info, "disk space for the state is available again");
     context_.log(LogLevel::debug, "the state is flushed up to " + to_text(state_.flushed()));
-    backups_.flushed();
+    readers_.flushed();
     collector_.look_again();
     if (asks_in_flush_.empty()) send_flushed(0);
     for (const std::uint64_t ask : std::exchange(asks_in_flush_, {})) send_flushed(ask);
@@ -96,6 +102,7 @@ void Flusher::finish(bool damaged) {
 // While the disk is full, the applied entries stay in memory and the log is not compacted.
 void Flusher::postpone() {
     retry_.start(kFlushRetryAfter);
+    readers_.views.flush_failed();
     if (std::exchange(postponed_, true)) return;
     context_.log(LogLevel::error,
                  "cannot flush the state, because the disk is full or too many files are open "
@@ -104,7 +111,7 @@ void Flusher::postpone() {
 
 void Flusher::state_replaced() {
     postponed_ = false;
-    backups_.flush_lost();
+    readers_.backups.flush_lost();
     asks_.insert(asks_.begin(), asks_in_flush_.begin(), asks_in_flush_.end());
     asks_in_flush_.clear();
 }

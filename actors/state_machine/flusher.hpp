@@ -13,7 +13,7 @@
 
 #include "actors/state_machine/jobs.hpp"
 #include "actors/state_machine/pacer.hpp"
-#include "actors/state_machine/snapshots/backup_reader.hpp"
+#include "actors/state_machine/snapshots/flush_readers.hpp"
 #include "actors/state_machine/state_condition.hpp"
 #include "actors/state_machine/value_collector.hpp"
 #include "base/time_buckets.hpp"
@@ -24,18 +24,21 @@ class Flusher {
 public:
     // All references must outlive the flusher.
     Flusher(Context& context, TimerTable& timers, StateJobs& jobs, KvFlushing& state,
-            const StateCondition& condition, Pacer& pacer, BackupReader& backups,
+            const StateCondition& condition, Pacer& pacer, FlushReaders& readers,
             ValueCollector& collector)
         : context_(context),
           jobs_(jobs),
           state_(state),
           condition_(condition),
           pacer_(pacer),
-          backups_(backups),
+          readers_(readers),
           collector_(collector),
           retry_(timers, state_timer::kFlushRetry),
           deletions_(timers, state_timer::kFlushDeletions, [this] { request_unless_pending(); }) {}
 
+    // Lowers the limits for the next flush by a random share. All nodes apply the same entries, so
+    // equal limits would slow a quorum down at the same moment. Call it at the start.
+    void draw_limits();
     // Requests a flush of everything that is applied. The Flushed message carries `ask`.
     void request(std::uint64_t ask) { asks_.push_back(ask); }
     // Requests a flush unless one is already requested or under way.
@@ -76,7 +79,7 @@ private:
     KvFlushing& state_;
     const StateCondition& condition_;
     Pacer& pacer_;
-    BackupReader& backups_;
+    FlushReaders& readers_;
     ValueCollector& collector_;
     std::variant<Idle, Preparing, Writing> phase_;
     bool postponed_ = false;  // The last flush found the disk full; the next one repeats it.

@@ -14,12 +14,7 @@ StateToken StateJobs::token() {
 
 void StateJobs::run(StateJob job) {
     running_.emplace(job.id, Running{std::move(job.token), std::move(job.done)});
-    context_.run_in_background(job.id, std::move(job.work));
-}
-
-void StateJobs::read(StateJob job) {
-    running_.emplace(job.id, Running{std::move(job.token), std::move(job.done)});
-    context_.read_in_background(job.id, std::move(job.work));
+    context_.run_in_background(job.id, state_job::kind_of(job.id), std::move(job.work));
 }
 
 JobOutcome StateJobs::finish(JobId id) {

@@ -61,9 +61,8 @@ public:
     StateToken token();
     bool state_in_use() const { return tokens_ > 0; }
 
-    // See Context::run_in_background() and Context::read_in_background().
+    // state_job::kind_of() decides which thread runs the job.
     void run(StateJob job);
-    void read(StateJob job);
     // Calls the handler of the oldest job with that id.
     [[nodiscard]] JobOutcome finish(JobId id);
 

@@ -59,16 +59,12 @@ public:
         if (!skip) return false;
         skipping_ = true;
         const auto damage = std::make_shared<std::string>();
-        StateJob job{
-            .id = state_job::kSkipTombstones,
+        jobs_.run({
+            .id = state_.reads_ahead() ? state_job::kReadAhead : state_job::kSkipTombstones,
             .token = jobs_.token(),
             .work = [damage, skip = std::move(skip)] { *damage = damage_in(skip); },
             .done = [this, damage] { return end_skip(*damage); },
-        };
-        if (state_.reads_ahead())
-            jobs_.read(std::move(job));
-        else
-            jobs_.run(std::move(job));
+        });
         return true;
     }
     bool skipping() const { return skipping_; }

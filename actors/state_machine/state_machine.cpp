@@ -34,6 +34,7 @@ void StateMachine::start() {
     gateway_.send_changes();
     queries_.applied();
     on_damage(state_.damage());
+    flusher_.draw_limits();
     if (state_.flushed().index) flusher_.send_flushed(0);
     confirmer_.start();
     release_early_requests_if_recovered();
@@ -301,7 +302,8 @@ StateReport StateMachine::report() const {
 
 // ---- flushes, snapshots for other nodes, and backups
 
-// Jobs run in order, so the audit and the archive are durable before the log can lose its entries.
+// These jobs are ordered, so the audit and the archive are durable before the log can lose its
+// entries.
 void StateMachine::write_state(StateJob job) {
     audit_.writer().write();
     archive_.writer().write();
@@ -317,7 +319,7 @@ void StateMachine::recount_if_due() {
     };
     jobs_.run({
         .id = state_job::kRecount,
-        .token = StateToken::none(),
+        .token = jobs_.token(),
         .work = std::move(recount),
         .done = done,
     });
@@ -329,6 +331,7 @@ void StateMachine::on(const FlushState& flush, const Envelope&) {
         state_.values().need_room();
         if (!installing()) state_.history().check_space();
         snapshots_.close_if_idle();
+        flush_readers_.views.close_abandoned();
     }
     if (flush.ask && machine_ && usable()) return machine_->saver().flush_with_save(flush.ask);
     flusher_.request(flush.ask);
@@ -354,7 +357,13 @@ void StateMachine::on(const ReadSnapshot& read, const Envelope&) {
 
 void StateMachine::on(const ReadBackup& read, const Envelope& envelope) {
     if (!recovered() && !read.local) return early_.push_back({envelope, read});
-    backups_.on(read, envelope);
+    flush_readers_.backups.on(read, envelope);
+}
+
+void StateMachine::on(const ReadView& read, const Envelope& envelope) {
+    if (damage_) return context_.reply(envelope, ViewRead{read.ask, NoView{ViewFault::damaged}});
+    if (!recovered() && !read.local) return early_.push_back({envelope, read});
+    flush_readers_.views.on(read, envelope);
 }
 
 // ---- installing another node's snapshot
@@ -398,13 +407,14 @@ void StateMachine::begin_install_if_ready() {
     const auto result = std::make_shared<Status>(Done{});
     install_ = Installing{snapshot, std::move(before)};
     snapshots_.state_replaced();
-    backups_.state_replaced();
+    flush_readers_.state_replaced();
     auto job = state_.begin_install(std::move(whole), snapshot.last,
                                     verdicts_.digests().sound_at(snapshot.last.index));
     write_state({
         .id = state_job::kInstall,
         .token = StateToken::none(),
-        .work = [result, job = std::move(job)] { *result = job(); },
+        // The job's thread destroys the received snapshot, which removes its files.
+        .work = [result, job = std::move(job)]() mutable { *result = std::exchange(job, {})(); },
         .done = [this, result] { return end_install(*result); },
     });
 }
@@ -500,7 +510,7 @@ void StateMachine::on_damage(const std::string& what) {
     applier_.abandon();
     watches_.drop_log_read();
     snapshots_.drop();
-    backups_.drop();
+    flush_readers_.drop();
     report_health();
     reads_.refuse_all();
     retry_early_requests();

@@ -3,15 +3,15 @@
 // §5.3, §8).
 //
 // Takes: Apply, ReadSnapshot, WriteSnapshot, InstallState, LogCompacted (replicator);
-//   FlushState (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup,
-//   ReadAudit, Watch, Unwatch, WatchCredit (gateway); LogRead, DivergenceLoaded (storage);
-//   CompareDigest, DigestVerdict (the leader's replicator); ElectionReport (election);
+//   FlushState (gateway, replicator); ReadState, DropRead, AskReport, ReadBackup, ReadView,
+//   CloseView, ReadAudit, Watch, Unwatch, WatchCredit (gateway); LogRead, DivergenceLoaded
+//   (storage); CompareDigest, DigestVerdict (the leader's replicator); ElectionReport (election);
 //   ReadIndexReply, ReadRefused (the leader's replicator); AskToSaveReply (the leader's
 //   replicator); FindDivergence, DivergenceFound (peers' state machines); Stop (bus).
 // Sends: Applied, Flushed, SnapshotRead, SnapshotWritten, StateInstalled (replicator);
-//   OutcomesReady, StateRead, StateReport, BackupRead, AuditRead, KeyringChanged, SettingsChanged,
-//   Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); ReadIndex (the leader's
-//   replicator); StateJudged (replicator, gateway); AskReport (election).
+//   OutcomesReady, StateRead, StateReport, BackupRead, ViewRead, AuditRead, KeyringChanged,
+//   SettingsChanged, Watching, WatchEvents, WatchEnded (gateway); ReadLog (storage); ReadIndex (the
+//   leader's replicator); StateJudged (replicator, gateway); AskReport (election).
 // Owns: whether the state may be used (it may be half applied, damaged, being replaced, or behind
 //   after a restart), and the order in which Applier, ReadQueue, WatchServer and Flusher act.
 // Must not know: why an entry is committed, what a client asked.
@@ -32,6 +32,7 @@
 #include "actors/state_machine/limits.hpp"
 #include "actors/state_machine/machine/machine_keeper.hpp"
 #include "actors/state_machine/read_queue.hpp"
+#include "actors/state_machine/snapshots/flush_readers.hpp"
 #include "actors/state_machine/snapshots/snapshot_reader.hpp"
 #include "actors/state_machine/snapshots/snapshot_receiver.hpp"
 #include "actors/state_machine/stall_watch.hpp"
@@ -43,7 +44,8 @@ using StateMachineInbox =
     Messages<Apply, ReadState, AskReport, FlushState, ReadSnapshot, WriteSnapshot, InstallState,
              ReadBackup, CompareDigest, DigestVerdict, LogCompacted, Watch, Unwatch, WatchCredit,
              LogRead, ReadAudit, DropRead, ElectionReport, ReadIndexReply, ReadRefused,
-             FindDivergence, DivergenceFound, AskToSaveReply, Stop, DivergenceLoaded>;
+             FindDivergence, DivergenceFound, AskToSaveReply, Stop, DivergenceLoaded, ReadView,
+             CloseView>;
 
 class StateMachine : public ActorOf<StateMachine, StateMachineInbox>, private StateCondition {
 public:
@@ -81,6 +83,9 @@ public:
     void on(const InstallState& install, const Envelope& envelope);
     // A new backup has the state flushed first.
     void on(const ReadBackup& read, const Envelope& envelope);
+    // So does a new view.
+    void on(const ReadView& read, const Envelope& envelope);
+    void on(const CloseView& close, const Envelope&) { flush_readers_.views.on(close); }
 
     // Digests of committed entries are facts in every term: no fence is needed here.
     void on(const CompareDigest& question, const Envelope& envelope);
@@ -125,10 +130,10 @@ public:
     bool readable() const { return at_one_index() && !damage_ && !applier_.deleting(); }
 
 private:
-    // A watch or a backup without an index that arrived before the state had reached `log_end_`.
+    // A watch, backup or view without an index that arrived before the state reached `log_end_`.
     struct EarlyRequest {
         Envelope envelope;
-        std::variant<Watch, ReadBackup> request;
+        std::variant<Watch, ReadBackup, ReadView> request;
     };
     struct NoInstall {};
     struct Installing {
@@ -190,10 +195,11 @@ private:
     ReadQueue reads_{context_, jobs_, state_, pacer_, reader_, queries_};
     WatchServer watches_;
     SnapshotReader snapshots_{context_, timers_, jobs_, state_};
-    BackupReader backups_{context_, timers_, jobs_, state_};
+    FlushReaders flush_readers_{context_, timers_, jobs_, state_};
     SnapshotReceiver incoming_{context_, jobs_, [this] { return state_.receive_snapshot(); },
                                [this] { free_history_for_snapshot(); }};
-    Flusher flusher_{context_, timers_, jobs_, state_, condition(), pacer_, backups_, collector_};
+    Flusher flusher_{context_,    timers_, jobs_,          state_,
+                     condition(), pacer_,  flush_readers_, collector_};
     HistoryWriter history_writer_{context_, jobs_, state_, collector_};
     GatewayUpdates gateway_{context_, state_};
     std::optional<MachineKeeper> machine_;  // It is empty if the program has no user's machine.

@@ -6,7 +6,6 @@
 // Must not know: where values are.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <string>
 
@@ -24,9 +23,13 @@ public:
         : context_(context), jobs_(jobs), values_(values), condition_(condition) {}
 
     // Fetches the values that are wanted, if any. Then sends `reply`, if it has answers.
-    void fetch(StateRead reply = {}, const Envelope& asked = {});
+    void fetch(StateRead reply = {}, const Envelope& asked = {}) {
+        start(state_job::kFetch, std::move(reply), asked);
+    }
+    // Fetches the values that a batch needs, which do not wait behind those of clients.
+    void fetch_for_applier() { start(state_job::kFetchForApplier, {}, {}); }
     // The fetches under way are of a state that has been replaced: their damage is no news.
-    void state_replaced();
+    void state_replaced() { ++replacements_; }
     // No more reads should be taken for now.
     bool full() const { return bytes_ >= kBytesMax; }
 
@@ -37,21 +40,16 @@ private:
         std::shared_ptr<ValueFetch> fetch;
         std::string damage;
     };
-    struct Waiting {
-        std::shared_ptr<Job> job;
-        StateRead reply;
-        Envelope asked;
-        bool of_old_state = false;
-    };
 
-    JobOutcome end_fetch();
+    void start(JobId id, StateRead reply, const Envelope& asked);
+    JobOutcome end_fetch(const Job& job, StateRead reply, const Envelope& asked, bool of_old_state);
 
     Context& context_;
     StateJobs& jobs_;
     LargeValues& values_;
     const StateCondition& condition_;
-    std::deque<Waiting> waiting_;
-    std::uint64_t bytes_ = 0;  // of their values
+    std::uint64_t bytes_ = 0;         // The size of the values that are being fetched.
+    std::uint64_t replacements_ = 0;  // How often the state has been replaced.
 };
 
 }  // namespace raftbus

@@ -46,6 +46,11 @@ StorageActor::StorageActor(Context& context, Log& log, std::string repair_advice
       trim_timer_(timers_, kTrimTimer, [this] { on_trim_timer(); }),
       offer_timer_(timers_, kOfferTimer, [this] { log_.offer({}); }) {}
 
+Log& StorageActor::disk() {
+    context_.pass_on_messages();
+    return log_;
+}
+
 void StorageActor::start() {
     if (const std::optional<Divergence> diverged = log_.stored_divergence())
         context_.tell(ActorName::state_machine, DivergenceLoaded{*diverged});
@@ -60,11 +65,11 @@ void StorageActor::on(const SaveHardState& save, const Envelope& envelope) {
 }
 
 void StorageActor::on(const SavePromise& save, const Envelope& envelope) {
-    context_.reply(envelope, PromiseSaved{log_.store_promise(save.length)});
+    context_.reply(envelope, PromiseSaved{disk().store_promise(save.length)});
 }
 
 void StorageActor::on(const SaveDivergence& save, const Envelope&) {
-    if (log_.store_divergence(save.diverged)) return;
+    if (disk().store_divergence(save.diverged)) return;
     context_.log(LogLevel::error,
                  "the disk is full, so this node would forget at a restart that its state has "
                  "diverged. Before you start it again, free some space, then " +
@@ -96,7 +101,7 @@ void StorageActor::on(const Sideload& sideload, const Envelope&) {
 
 void StorageActor::begin_sideload() {
     sideloaded_ = std::make_shared<SideloadedBody>();
-    context_.run_in_background(kSideloadJob,
+    context_.run_in_background(kSideloadJob, JobKind::ordered,
                                [&log = log_, into = sideloaded_, body = sideloads_.front().body] {
                                    *into = log.sideload(body);
                                });
@@ -123,7 +128,7 @@ void StorageActor::take_waiting_changes() {
         const WaitingChange next = waiting_changes_.front();
         if (const auto* restart = std::get_if<RestartLog>(&next.change)) {
             write_burst();
-            if (!log_.restart_after(restart->after)) {
+            if (!disk().restart_after(restart->after)) {
                 note_room(false);
                 if (!retry_timer_.running()) retry_timer_.start(kRetryAfter);
                 return;
@@ -147,7 +152,7 @@ bool StorageActor::stage(const Append& append) {
     if (refused_from_ && begin > *refused_from_) return false;
     // A refused request may have been meant to truncate the entries from `begin` on.
     const LogIndex truncate_from = refused_from_ ? begin : append.truncate_from;
-    const bool room = log_.stage(truncate_from, append.batches, append.essential);
+    const bool room = disk().stage(truncate_from, append.batches, append.essential);
     if (room)
         refused_from_.reset();
     else
@@ -161,7 +166,7 @@ bool StorageActor::stage(const Append& append) {
 void StorageActor::stage_saves() {
     while (!waiting_saves_.empty()) {
         const auto& [envelope, save] = waiting_saves_.front();
-        if (!log_.stage(HardState{save.term, save.vote})) return await_room_for_saves();
+        if (!disk().stage(HardState{save.term, save.vote})) return await_room_for_saves();
         staged_ = true;
         burst_.push_back({envelope, HardStateSaved{save.request}});
         waiting_saves_.pop_front();
@@ -203,11 +208,11 @@ void StorageActor::on_trim_timer() {
 void StorageActor::on_drained() {
     write_burst();
     if (activity_ == Activity::seal_due) {
-        log_.seal();
+        disk().seal();
         activity_ = Activity::sealed;
         if (log_.has_surplus()) trim_timer_.start(only_ticks_ ? kTrimEvery : kTrimAfter);
     } else if (activity_ == Activity::trim_due) {
-        log_.trim();
+        disk().trim();
         activity_ = Activity::sealed;
         if (log_.has_surplus()) trim_timer_.start(kTrimEvery);
     }
@@ -215,13 +220,22 @@ void StorageActor::on_drained() {
 
 void StorageActor::write_burst() {
     if (std::exchange(staged_, false)) {
-        sync_(log_);
+        sync_(disk());
         look_ahead();
         activity_ = Activity::active;
         trim_timer_.stop();
         if (!idle_timer_.running()) idle_timer_.start(kIdleAfter);
     }
-    for (const Pending& pending : std::exchange(burst_, {})) answer(pending);
+    // A commit waits for an acknowledgement, so those leave before the log is read or compacted.
+    const auto needs_disk = [](const Pending& pending) {
+        return std::holds_alternative<ReadLog>(pending.rest) ||
+               std::holds_alternative<Compact>(pending.rest);
+    };
+    const std::vector<Pending> burst = std::exchange(burst_, {});
+    for (const Pending& pending : burst)
+        if (!needs_disk(pending)) answer(pending);
+    for (const Pending& pending : burst)
+        if (needs_disk(pending)) answer(pending);
 }
 
 void StorageActor::answer(const Pending& pending) {
@@ -239,14 +253,14 @@ void StorageActor::answer(const Pending& pending) {
 }
 
 LogRead StorageActor::read(const ReadLog& read) {
-    return {read.request, log_.first(), log_.last().index, log_.read(read.from, read.bytes_max)};
+    return {read.request, log_.first(), log_.last().index, disk().read(read.from, read.bytes_max)};
 }
 
 Compacted StorageActor::compact(const Compact& compact) {
     const bool keep = compact.keep_for_followers && room_ && !told_.nearly_full;
     // An installed snapshot may reach beyond entries that a refused request has yet to replace.
     const LogIndex settled = refused_from_ ? refused_from_->previous() : log_.last().index;
-    log_.compact(std::min(compact.flushed, settled), keep ? Log::Keep::tail : Log::Keep::nothing);
+    disk().compact(std::min(compact.flushed, settled), keep ? Log::Keep::tail : Log::Keep::nothing);
     if (told_.room) look_ahead();
     // The state may give back files now, too.
     if (activity_ == Activity::sealed && !trim_timer_.running()) trim_timer_.start(kTrimAfter);

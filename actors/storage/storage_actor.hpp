@@ -83,6 +83,8 @@ private:
         trim_due,  // sealed for long enough to remove some of the files it keeps
     };
 
+    // Returns the log for a call that may wait for the disk.
+    Log& disk();
     bool stage(const Append& append);
     void stage_saves();
     void take(const Append& append, const Envelope& envelope);

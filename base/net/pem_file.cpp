@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "base/net/pem_file.hpp"
 
+#include <fnmatch.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -9,7 +10,10 @@
 #include <filesystem>
 #include <fstream>
 #include <new>
+#include <sstream>
 #include <vector>
+
+#include "base/os/this_process.hpp"
 
 namespace raftbus::net {
 namespace {
@@ -67,6 +71,21 @@ bool load_pem_authorities(SSL_CTX* context, const std::string& path) {
     for (const PemCertificate& one : authorities)
         if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), one.get()) != 1) return false;
     return !authorities.empty();
+}
+
+// OpenSSL would search the directories only during a handshake, for files with these names.
+void load_system_authorities(SSL_CTX* context) {
+    SSL_CTX_set_default_verify_file(context);
+    std::istringstream directories(environment_variable(X509_get_default_cert_dir_env())
+                                       .value_or(X509_get_default_cert_dir()));
+    for (std::string directory; std::getline(directories, directory, ':');) {
+        std::error_code error;
+        for (std::filesystem::directory_iterator file(directory, error), end; !error && file != end;
+             file.increment(error))
+            if (::fnmatch("????????.[0-9]*", file->path().filename().c_str(), 0) == 0)
+                load_pem_authorities(context, file->path());
+    }
+    ERR_clear_error();
 }
 
 }  // namespace raftbus::net

@@ -25,5 +25,7 @@ inline int withhold_password(char*, int, int, void*) {
 bool load_pem_chain(SSL_CTX* context, const std::string& path);
 bool load_pem_key(SSL_CTX* context, const std::string& path);
 bool load_pem_authorities(SSL_CTX* context, const std::string& path);
+// Trusts the authorities that OpenSSL trusts by default, as far as they can be read.
+void load_system_authorities(SSL_CTX* context);
 
 }  // namespace raftbus::net

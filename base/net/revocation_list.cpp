@@ -32,14 +32,14 @@ std::vector<OwnedList> lists_in(BIO* text, BIO* file) {
     return lists;
 }
 
-std::optional<std::set<std::string>> serials_in(BIO* text, BIO* file) {
+std::shared_ptr<const RevokedSerials> serials_in(BIO* text, BIO* file) {
     const std::vector<OwnedList> lists = lists_in(text, file);
-    if (lists.empty()) return std::nullopt;
-    std::set<std::string> serials;
+    if (lists.empty()) return nullptr;
+    const auto serials = std::make_shared<RevokedSerials>();
     for (const OwnedList& list : lists) {
         const STACK_OF(X509_REVOKED)* entries = X509_CRL_get_REVOKED(list.get());
         for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i)
-            serials.insert(
+            serials->all.insert(
                 bytes_of_serial(X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
     }
     return serials;
@@ -53,24 +53,23 @@ Status RevocationList::refresh() {
     const Stamp stamp{static_cast<std::int64_t>(about.st_ino), about.st_size, about.st_ctim.tv_sec,
                       about.st_ctim.tv_nsec};
     if (stamp_ != stamp) {
-        ERR_set_mark();  // The errors of parsing must not reach the caller's handshake.
+        ERR_set_mark();  // The errors of parsing must not reach the next load.
         const PemText text = read_pem_text(path_);
         const bool readable = BIO_ctrl_pending(text.get()) > 0;
         const std::unique_ptr<BIO, decltype(&BIO_free)> file(
             exists && readable ? BIO_new_file(path_.c_str(), "rb") : nullptr, BIO_free);
-        serials_ = file ? serials_in(text.get(), file.get()) : std::nullopt;
+        serials_ = file ? serials_in(text.get(), file.get()) : nullptr;
         stamp_ = file ? std::optional(stamp) : std::nullopt;
         ERR_pop_to_mark();
     }
-    if (serials_) return Done{};
+    if (serials()) return Done{};
     return Error{path_ +
                  " is missing, unreadable or damaged: it must hold a certificate revocation list "
                  "in PEM or DER format"};
 }
 
-bool RevocationList::revokes(const X509* certificate) const {
-    CHECK(serials_.has_value());
-    return serials_->contains(bytes_of_serial(X509_get0_serialNumber(certificate)));
+bool RevokedSerials::revokes(const X509* certificate) const {
+    return all.contains(bytes_of_serial(X509_get0_serialNumber(certificate)));
 }
 
 }  // namespace raftbus::net

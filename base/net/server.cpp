@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 
 // These tags of epoll are not numbers of clients.
 constexpr std::uint64_t kListenerTag = UINT64_MAX, kServiceTag = UINT64_MAX - 1,
-                        kNamesTag = UINT64_MAX - 2;
+                        kNamesTag = UINT64_MAX - 2, kReloadTag = UINT64_MAX - 3;
 constexpr Duration kCheckEvery = 1s, kComplainEvery = 10s;
 
 }  // namespace
@@ -53,6 +53,12 @@ void Server::start(std::shared_ptr<Strand> strand) {
             poll(EPOLL_CTL_ADD, socket, kListenerTag, EPOLLIN);
     poll(EPOLL_CTL_ADD, service_.wake_descriptor(), kServiceTag, EPOLLIN);
     if (sources_) poll(EPOLL_CTL_ADD, sources_->descriptor(), kNamesTag, EPOLLIN);
+    if (options_.tls != nullptr) {
+        std::vector contexts{options_.tls, options_.client_tls};
+        std::erase(contexts, nullptr);
+        reloader_.emplace(std::move(contexts), std::bind_front(&Server::on_reloaded, this));
+        poll(EPOLL_CTL_ADD, reloader_->descriptor(), kReloadTag, EPOLLIN);
+    }
     strand_ = std::move(strand);
     strand_->start(epoll_, std::bind_front(&Server::turn, this));
 }
@@ -121,6 +127,8 @@ void Server::on_event(std::uint64_t tag, std::uint32_t events) {
         service_.on_woken();
     } else if (tag == kNamesTag) {
         check_waiting_sources();
+    } else if (tag == kReloadTag) {
+        reloader_.value().take_result();
     } else if (const auto client = clients_.find(tag); client != clients_.end()) {
         with_output_.insert(tag);
         Connection& connection = *client->second.connection;
@@ -173,13 +181,17 @@ void Server::admit(int socket, std::size_t address) {
                                      [this, number] { with_output_.insert(number); });
     };
     const TlsUse use = addresses_[address].tls;
-    SSL_CTX* const tls =
-        options_.tls != nullptr && use != TlsUse::never ? options_.tls->get() : nullptr;
-    clients_[number] = {std::make_unique<Connection>(socket, tls, open, now_, address), EPOLLIN};
+    const std::shared_ptr<SSL_CTX> tls =
+        options_.tls != nullptr && use != TlsUse::never ? options_.tls->current() : nullptr;
+    clients_[number] = {std::make_unique<Connection>(socket, tls.get(), open, now_, address),
+                        EPOLLIN};
     if (use == TlsUse::optional) clients_[number].connection->make_tls_optional();
     if (addresses_[address].checks_source) clients_[number].connection->require_admission();
     if (options_.hands_over) clients_[number].connection->only_shake_hands();
-    poll(EPOLL_CTL_ADD, socket, number, EPOLLIN);
+    if (!tls || !options_.tls->has_revocations())
+        return poll(EPOLL_CTL_ADD, socket, number, EPOLLIN);
+    awaiting_revocations_.insert(number);
+    reload_files();
 }
 
 // It may remove the client.
@@ -237,6 +249,7 @@ void Server::close(Clients::iterator client) {
 }
 
 std::unique_ptr<Connection> Server::remove(Clients::iterator client) {
+    awaiting_revocations_.erase(client->first);
     std::unique_ptr<Connection> connection =
         std::move(clients_.extract(client).mapped().connection);
     // A child process may hold a copy of the socket, which would keep it in the epoll set.
@@ -253,12 +266,23 @@ void Server::check_all() {
         if (!client->second.connection->check_progress(now_, options_.stall_max)) close(client);
     }
     service_.on_check();
-    Result<bool> reloaded = false;  // It becomes the first error, or else true after any change.
-    for (TlsContext* const tls : {options_.tls, options_.client_tls}) {
-        if (tls == nullptr) continue;
-        if (const Result<bool> one = tls->reload(); reloaded && (!one || *one)) reloaded = one;
-    }
+    if (reloader_) reload_files();
+}
+
+void Server::reload_files() {
+    if (reloader_.value().running()) return;
+    reloading_for_ = last_client_;
+    reloader_.value().begin();
+}
+
+void Server::on_reloaded(const Result<bool>& reloaded) {
     if (!reloaded || *reloaded) service_.on_reload(reloaded);
+    while (!awaiting_revocations_.empty() && *awaiting_revocations_.begin() <= reloading_for_) {
+        const std::uint64_t number = *awaiting_revocations_.begin();
+        awaiting_revocations_.erase(number);
+        poll(EPOLL_CTL_ADD, clients_.at(number).connection->stream().socket(), number, EPOLLIN);
+    }
+    if (!awaiting_revocations_.empty()) reload_files();
 }
 
 void Server::complain(const std::string& text) {

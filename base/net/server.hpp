@@ -15,7 +15,7 @@
 #include "base/net/connection.hpp"
 #include "base/net/listener.hpp"
 #include "base/net/source_check.hpp"
-#include "base/net/tls_context.hpp"
+#include "base/net/tls_reloader.hpp"
 #include "base/os/strand.hpp"
 
 namespace raftbus::net {
@@ -134,6 +134,8 @@ private:
     void close(Clients::iterator client);
     std::unique_ptr<Connection> remove(Clients::iterator client);
     void check_all();
+    void reload_files();
+    void on_reloaded(const Result<bool>& reloaded);
     void poll(int operation, int descriptor, std::uint64_t tag, std::uint32_t events) const;
     void set_accepting(bool accepting);
 
@@ -141,7 +143,11 @@ private:
     const ServerOptions options_;
     const int epoll_;
     std::deque<Address> addresses_;
-    std::optional<SourceCheck> sources_;  // It is set if an address needs it.
+    std::optional<SourceCheck> sources_;   // It is set if an address needs it.
+    std::optional<TlsReloader> reloader_;  // It is set if the server has TLS, once it has started.
+    // These clients are not read until a reload has seen the revocation list as of their arrival.
+    std::set<std::uint64_t> awaiting_revocations_;
+    std::uint64_t reloading_for_ = 0;  // The running reload began after this client had arrived.
     std::atomic<bool> stopping_ = false;
     bool accepting_ = true;                // It is false while a further connection would not fit.
     std::set<std::uint64_t> with_output_;  // These clients are flushed at the end of the turn.

@@ -9,6 +9,7 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <tuple>
 #include <utility>
 
 #include "base/net/certificate_chain.hpp"
@@ -29,12 +30,18 @@ std::string beginning_of(const std::string& path) {
     return bytes;
 }
 
-// A client that offers both protocols speaks JSON, because gRPC clients offer only HTTP/2.
-int select_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
+// A proxy offers both protocols, and can pass gRPC on only by HTTP/2. That protocol prohibits
+// cipher suites without authenticated encryption.
+template <bool PrefersHttp2>
+int select_protocol(SSL* connection, const unsigned char** chosen, unsigned char* size,
                     const unsigned char* offered, unsigned offered_size, void*) {
-    static constexpr unsigned char kProtocols[] = "\x08http/1.1\x02h2";
-    const int result = SSL_select_next_proto(const_cast<unsigned char**>(chosen), size, kProtocols,
-                                             sizeof kProtocols - 1, offered, offered_size);
+    static constexpr unsigned char kHttp1First[] = "\x08http/1.1\x02h2",
+                                   kHttp2First[] = "\x02h2\x08http/1.1";
+    const SSL_CIPHER* const cipher = SSL_get_pending_cipher(connection);
+    const bool http2_first = PrefersHttp2 && cipher != nullptr && SSL_CIPHER_is_aead(cipher) == 1;
+    const int result = SSL_select_next_proto(const_cast<unsigned char**>(chosen), size,
+                                             http2_first ? kHttp2First : kHttp1First,
+                                             sizeof kHttp1First - 1, offered, offered_size);
     return result == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
@@ -165,19 +172,22 @@ int TlsContext::fault_of_peer(X509_STORE_CTX* check) const {
 }
 
 // Returns OpenSSL's code for the reason to refuse a verified peer, or X509_V_OK.
-int TlsContext::objection_to_peer(X509_STORE_CTX* check) {
+int TlsContext::objection_to_peer(X509_STORE_CTX* check) const {
     X509* const certificate = X509_STORE_CTX_get0_cert(check);
     if (!is_allowed(certificate, files_.policy)) return X509_V_ERR_CERT_REJECTED;
     if (files_.revocations.empty()) return X509_V_OK;
-    if (!revoked_.refresh()) return X509_V_ERR_UNABLE_TO_GET_CRL;
-    bool revoked = revoked_.revokes(certificate);
+    const std::shared_ptr<const RevokedSerials> serials = revoked_.serials();
+    if (!serials) return X509_V_ERR_UNABLE_TO_GET_CRL;
+    bool revoked = serials->revokes(certificate);
     const STACK_OF(X509)* presented = X509_STORE_CTX_get0_untrusted(check);
     for (int i = 0; i < sk_X509_num(presented); ++i)
-        revoked = revoked || revoked_.revokes(sk_X509_value(presented, i));
+        revoked = revoked || serials->revokes(sk_X509_value(presented, i));
     return revoked ? X509_V_ERR_CERT_REVOKED : X509_V_OK;
 }
 
 Result<bool> TlsContext::reload() {
+    // After the start, a faulty list refuses handshakes, but does not hold back new certificates.
+    if (current() && has_revocations()) std::ignore = revoked_.refresh();
     std::string content, missing;
     for (const std::string* path : {&files_.certificate, &files_.key, &files_.authority}) {
         if (path->empty()) continue;
@@ -203,7 +213,7 @@ Result<bool> TlsContext::reload() {
 }
 
 std::vector<std::string> TlsContext::weak_authorities() const {
-    return weak_keys_in(files_.authority, SSL_CTX_get_security_level(get()));
+    return weak_keys_in(files_.authority, SSL_CTX_get_security_level(current().get()));
 }
 
 std::string TlsContext::fault_of_purpose(const SSL_CTX* context) const {
@@ -223,12 +233,12 @@ Status TlsContext::load_files(SSL_CTX* context) const {
     if (!load_pem_chain(context, files_.certificate))
         return unusable_certificate(files_.certificate, context);
     // A relay may have no peers, so it only refuses to replace a fit certificate by an unfit one.
-    if (role_ == TlsRole::http_server || (context_ && fault_of_purpose().empty()))
+    if (role_ == TlsRole::http_server || (current() && fault_of_purpose().empty()))
         if (const std::string fault = fault_of_purpose(context); !fault.empty())
             return Error{fault};
     const X509* const own = SSL_CTX_get0_certificate(context);
     // At the start there is no better certificate, and the node's other ports must still open.
-    if (context_ && X509_cmp_current_time(X509_get0_notAfter(own)) < 0)
+    if (current() && X509_cmp_current_time(X509_get0_notAfter(own)) < 0)
         return Error{files_.certificate + " has expired"};
     if (!load_pem_key(context, files_.key) || SSL_CTX_check_private_key(context) != 1)
         return unusable(files_.key, "the unencrypted private key of " + files_.certificate);
@@ -244,11 +254,10 @@ Status TlsContext::load_authorities(SSL_CTX* context) {
         return Done{};
     }
     if (files_.authority.empty())
-        SSL_CTX_set_default_verify_paths(context);
+        load_system_authorities(context);
     else if (!load_pem_authorities(context, files_.authority))
         return unusable(files_.authority, "the authorities of client certificates in PEM format");
-    // After the start, a faulty list refuses handshakes, but does not hold back new certificates.
-    if (!context_ && !files_.revocations.empty())
+    if (!current() && has_revocations())
         if (Status read = revoked_.refresh(); !read) return read;
     find_issuers_by_signature(SSL_CTX_get_cert_store(context));
     SSL_CTX_set_cert_verify_callback(context, check_peer, this);
@@ -269,7 +278,9 @@ Status TlsContext::configure(SSL_CTX* context) const {
                         SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
     if (role_ == TlsRole::http_server) {
         SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
-        SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
+        SSL_CTX_set_alpn_select_cb(
+            context, files_.prefers_http2 ? select_protocol<true> : select_protocol<false>,
+            nullptr);
     } else {
         // A relay has few busy connections, so each can have a buffer for several long records.
         constexpr std::size_t kReadAheadBytes = 64 << 10;

@@ -43,6 +43,8 @@ struct TlsFiles {
     std::string revocations = {};
     // A certificate that OpenSSL's rules accept is refused if those of Go, and so etcd, refuse it.
     bool follows_go = false;
+    // An HTTP server selects HTTP/2 for a client that also offers HTTP/1.1.
+    bool prefers_http2 = false;
 
     // Returns false if the other side may present any certificate, and a client none.
     bool verifies() const { return !authority.empty() || trusts_system; }
@@ -54,23 +56,25 @@ public:
         : files_(std::move(files)), role_(role), revoked_(files_.revocations) {}
 
     // Loads the files if their content has changed since the last call, and returns true if it has.
-    // After an error, the earlier certificates stay in use.
+    // After an error, the earlier certificates stay in use. Only this method reads files, so a
+    // handshake never does. One thread at a time may call it, beside all other methods.
     Result<bool> reload();
     // Returns null until the files were loaded. A connection keeps the context that it began with.
-    SSL_CTX* get() const { return context_.get(); }
+    std::shared_ptr<SSL_CTX> current() const { return context_.load(); }
+    bool has_revocations() const { return !files_.revocations.empty(); }
     // These two methods return the Unix time at which the first certificate expires: of the port's
     // own chain, and of the authorities (0 without any). Any thread may call them.
     std::int64_t expires() const { return expires_; }
     std::int64_t authority_expires() const { return authority_expires_; }
     // Returns why peers will refuse the loaded certificate in this role, or the empty string.
-    std::string fault_of_purpose() const { return fault_of_purpose(get()); }
+    std::string fault_of_purpose() const { return fault_of_purpose(current().get()); }
     // Describes each loaded authority whose key is too weak to be trusted.
     std::vector<std::string> weak_authorities() const;
 
 private:
     static int check_peer(X509_STORE_CTX* check, void* self);
     int fault_of_peer(X509_STORE_CTX* check) const;
-    int objection_to_peer(X509_STORE_CTX* check);
+    int objection_to_peer(X509_STORE_CTX* check) const;
     std::string fault_of_purpose(const SSL_CTX* context) const;
     Status load_files(SSL_CTX* context) const;
     Status load_authorities(SSL_CTX* context);
@@ -80,7 +84,7 @@ private:
     const TlsRole role_;
     RevocationList revoked_;              // It is used only if the files name one.
     std::optional<std::string> content_;  // What the files held at the last call.
-    std::shared_ptr<SSL_CTX> context_;
+    std::atomic<std::shared_ptr<SSL_CTX>> context_;
     std::atomic<std::int64_t> expires_{0}, authority_expires_{0};
 };
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <fstream>
 #include <string>
+#include <system_error>
 
 namespace raftbus {
 namespace {
@@ -101,8 +102,14 @@ void economize_memory(std::uint64_t budget) {
 }
 
 const char* explain(const std::exception& error) {
-    if (dynamic_cast<const std::bad_alloc*>(&error) == nullptr) return error.what();
-    return "out of memory; allow the process more memory (docs/operations/sizing.md)";
+    if (dynamic_cast<const std::bad_alloc*>(&error) != nullptr)
+        return "out of memory; allow the process more memory (docs/operations/sizing.md)";
+    // Only std::thread throws this error.
+    const auto* const of_system = dynamic_cast<const std::system_error*>(&error);
+    if (of_system != nullptr && of_system->code() == std::errc::resource_unavailable_try_again)
+        return "cannot start a thread, because a limit is reached; allow 100 threads with "
+               "ulimit -u, systemd's TasksMax, or the container's limit on PIDs";
+    return error.what();
 }
 
 }  // namespace raftbus

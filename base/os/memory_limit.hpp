@@ -22,7 +22,8 @@ std::uint64_t memory_limit(const std::filesystem::path& root = "/");
 // lower peak. Call this function before the process starts a thread.
 void economize_memory(std::uint64_t budget);
 
-// Returns the text of an exception. The text of a failed allocation includes the next step.
+// Returns the text of an exception. That of a failed allocation, or of a thread that cannot start,
+// includes the next step.
 const char* explain(const std::exception& error);
 
 }  // namespace raftbus

@@ -6,6 +6,7 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <condition_variable>
 #include <deque>
 #include <mutex>
 #include <set>
@@ -71,7 +72,8 @@ struct Resolver::State {
     State(std::function<void()> answered, Resolve with)
         : resolve(std::move(with)), wakeup(std::move(answered)) {}
 
-    // A thread's work: resolves one name after the other until none waits.
+    // A thread's work: resolves one name after the other. The last thread stays for later names,
+    // because the system may refuse to start another one then.
     static void run(const std::shared_ptr<State>& state);
 
     const Resolve resolve;
@@ -80,13 +82,21 @@ struct Resolver::State {
     std::deque<std::string> waiting;  // of those: not taken by a thread yet
     std::map<std::string, Resolved> answers;
     std::size_t threads = 0;
+    bool has_idle_thread = false;
+    bool closed = false;  // The Resolver is gone.
+    std::condition_variable changed;
     Wakeup wakeup;
 };
 
 void Resolver::State::run(const std::shared_ptr<State>& state) {
     enter_thread("raftbus-names");
     std::unique_lock lock(state->mutex);
-    while (!state->waiting.empty()) {
+    for (;;) {
+        while (state->waiting.empty() && state->threads == 1 && !state->closed) {
+            state->has_idle_thread = true;
+            state->changed.wait(lock, [&] { return state->closed || !state->has_idle_thread; });
+        }
+        if (state->waiting.empty()) break;
         const std::string host = std::move(state->waiting.front());
         state->waiting.pop_front();
         lock.unlock();
@@ -105,12 +115,15 @@ Resolver::Resolver(std::function<void()> answered, Resolve resolve)
 Resolver::~Resolver() {
     const std::lock_guard lock(state_->mutex);
     state_->waiting.clear();
+    state_->closed = true;
+    state_->changed.notify_all();
 }
 
 void Resolver::ask(const std::string& host) {
     const std::lock_guard lock(state_->mutex);
     if (!state_->under_way.insert(host).second) return;
     state_->waiting.push_back(host);
+    if (std::exchange(state_->has_idle_thread, false)) return state_->changed.notify_all();
     if (state_->threads == kThreadsMax) return;
     try {
         // Detached: a name server may still hold it when the node ends.

@@ -98,6 +98,13 @@ void Strand::finish() {
 // Runs turns until the strand is idle, unless it needs none or another thread runs it.
 void Strand::run(bool has_input) {
     if (!acquire(has_input)) return;
+    const auto observer = kind_ == Kind::blocking ? nullptr : on_nonblocking_turns;
+    if (observer != nullptr) observer(true);
+    run_turns();
+    if (observer != nullptr) observer(false);
+}
+
+void Strand::run_turns() {
     Moment now = steady_now(), polled_at = now;
     bool readable = false, had_input = false;
     while (const std::optional<Cause> cause = begin_turn(readable)) {

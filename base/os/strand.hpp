@@ -36,7 +36,8 @@ class Strand {
 public:
     static constexpr Duration kCarryMax = std::chrono::microseconds(200);
 
-    // A thread that has signalled several strands runs them in this order.
+    // A thread that has signalled several strands runs them in this order. A strand of any kind but
+    // `blocking` uses no file outside /proc and /sys, resolves no name, and never sleeps.
     enum class Kind : std::uint8_t {
         actors,
         peers,
@@ -51,6 +52,10 @@ public:
     // Returns when the next turn is due. A wait is rounded up to whole milliseconds.
     using Turn = std::function<std::optional<Moment>(Cause)>;
     static constexpr Moment kAtOnce{};
+
+    // If it is set before any strand starts, a thread calls it with true before the turns of a
+    // strand that must not block, and with false after them. Only tests set it.
+    static inline void (*on_nonblocking_turns)(bool begin) = nullptr;
 
     // Use StrandPool::add().
     Strand(StrandPool& pool, Kind kind);
@@ -75,6 +80,7 @@ private:
     };
 
     void run(bool has_input);
+    void run_turns();
     bool acquire(bool has_input);
     std::optional<Cause> begin_turn(bool readable);
     bool release();
@@ -116,6 +122,9 @@ public:
 
     // The result keeps the pool alive, so its holder may signal the strand at any time.
     std::shared_ptr<Strand> add(Strand::Kind kind);
+    // Leaves the strands that the calling thread has signalled to other threads. A blocking strand
+    // must call it before it blocks, if it has signalled one in this turn.
+    static void share_carried();
 
 private:
     friend class Strand;
@@ -125,8 +134,6 @@ private:
     void poll(int operation, int descriptor, std::uint32_t events, Strand::Event* tag) const;
     // Returns false if the calling thread does not belong to this pool.
     bool carry(Strand& strand) const;
-    // Leaves the strands that the calling thread has signalled to other threads.
-    static void share_carried();
 
     const std::string thread_name_;
     const posix::Fd epoll_;

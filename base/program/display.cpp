@@ -44,7 +44,12 @@ bool controls_layout(char32_t code) {
 
 std::size_t columns_of(const Character& c) {
     if (!c.valid || c.code < 0x80) return 1;
-    return static_cast<std::size_t>(utf8proc_charwidth(static_cast<utf8proc_int32_t>(c.code)));
+    // Terminals follow wcwidth rather than utf8proc: a Hangul vowel or final consonant joins its
+    // syllable, and a spacing mark takes a column.
+    if ((c.code >= 0x1160 && c.code <= 0x11FF) || (c.code >= 0xD7B0 && c.code <= 0xD7FF)) return 0;
+    const auto code = static_cast<utf8proc_int32_t>(c.code);
+    const auto columns = static_cast<std::size_t>(utf8proc_charwidth(code));
+    return columns == 0 && utf8proc_category(code) == UTF8PROC_CATEGORY_MC ? 1 : columns;
 }
 
 }  // namespace

@@ -21,12 +21,9 @@ volatile std::sig_atomic_t g_twice_ends = 0;
 // Signals to forward that were not taken yet. How often each came is not counted.
 volatile std::sig_atomic_t g_to_forward[kSignals] = {};
 
-extern "C" void note_to_forward(int signal, siginfo_t* info, void*) {
-    // A terminal sends its signals to the whole process group, so the command has got them already.
-    const bool of_terminal =
-        info->si_code == SI_KERNEL && (signal == SIGINT || signal == SIGQUIT || signal == SIGHUP);
+extern "C" void note_to_forward(int signal) {
     g_pending = signal;
-    if (!of_terminal) g_to_forward[signal] = 1;
+    g_to_forward[signal] = 1;
 }
 
 extern "C" void ignore_signal(int) {}
@@ -49,8 +46,7 @@ void watch_interrupts(bool twice_ends) {
 
 void watch_signals_to_forward() {
     struct sigaction action = {};
-    action.sa_sigaction = note_to_forward;
-    action.sa_flags = SA_SIGINFO;
+    action.sa_handler = note_to_forward;
     sigemptyset(&action.sa_mask);
     std::vector<int> signals{SIGINT,  SIGTERM, SIGHUP,    SIGQUIT, SIGUSR1, SIGUSR2,
                              SIGALRM, SIGPROF, SIGVTALRM, SIGIO,   SIGPWR,  SIGXCPU};

@@ -15,8 +15,8 @@ void watch_interrupts(bool twice_ends = false);
 // and SIGUSR1, to forward it to a command. Ignored signals stay ignored. Each noted signal is also
 // pending as an interrupt. SIGPIPE no longer ends the process.
 void watch_signals_to_forward();
-// Takes one of them, or returns 0 if there is none. Signals from a terminal are left out, since the
-// command has got them too.
+// Takes one of them, or returns 0 if there is none. The caller must find out whether the command
+// has got the signal too, as it does from a terminal.
 int take_signal_to_forward();
 
 // With true, a write to a closed pipe fails instead of ending the process. With false, SIGPIPE has

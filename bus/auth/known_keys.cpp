@@ -49,6 +49,21 @@ bool KnownKeys::sent_by(NodeId peer, const zmq::message_t& frame) const {
     return keys && keys->honours(Zap::key_of(frame), wall_now());
 }
 
+std::optional<auth::NodeKeyFile> KnownKeys::file_for_invited(const zmq::message_t& frame) const {
+    if (!options_) return std::nullopt;
+    for (const auto& [node, keys] : options_->file.founding.nodes.nodes) {
+        if (keys.current != Zap::key_of(frame) || !options_->keyring.redeemed_invitation(node))
+            continue;
+        return auth::NodeKeyFile{.cluster = options_->file.cluster,
+                                 .node = node,
+                                 .own = {.public_key = keys.current},
+                                 .server_secret = options_->file.server_secret,
+                                 .founding = {.admin = options_->file.founding.admin,
+                                              .nodes = options_->file.founding.nodes}};
+    }
+    return std::nullopt;
+}
+
 Zap::Verdict KnownKeys::judge_peer(const std::string& address, const std::string& key) {
     for (const NodeKey& node : options_->file.founding.nodes.nodes)
         if (node.keys.honours(key, wall_now())) return Zap::Verdict::admit;

@@ -31,6 +31,9 @@ public:
     std::vector<auth::ClientKey> ways_to(NodeId peer) const;
     // Whether the message may come from that peer.
     bool sent_by(NodeId peer, const zmq::message_t& frame) const;
+    // Returns the key file of the invited node that has sent the frame, without that node's secret.
+    // Returns nullopt for any other sender.
+    std::optional<auth::NodeKeyFile> file_for_invited(const zmq::message_t& frame) const;
     // Why a client's key is not honoured; empty: it is.
     std::string refusal(std::string_view key) const;
 

@@ -5,36 +5,42 @@
 
 #include "base/os/clock.hpp"
 #include "base/os/resolver.hpp"
+#include "base/os/thread_limit.hpp"
 #include "bus/frames.hpp"
 #include "bus/peers/port.hpp"
+#include "messages/auth/curve.hpp"
 
 namespace raftbus {
 namespace {
 
+// With a key, the question is that of an invited node.
 Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Duration patience,
-                                               const PeerTunnel* tunnel = nullptr) try {
+                                               const PeerTunnel* tunnel = nullptr,
+                                               const auth::ClientKey& key = {}) try {
     constexpr std::chrono::milliseconds kLookAtTunnelEvery(100);
     constexpr std::int64_t kDescriptionBytesMax = 1 << 20;
-    zmq::context_t context;
+    zmq::context_t context = make_zmq_context();
     zmq::socket_t socket(context, zmq::socket_type::dealer);
     socket.set(zmq::sockopt::linger, 0);
     socket.set(zmq::sockopt::maxmsgsize, kDescriptionBytesMax);
     socket.set(zmq::sockopt::ipv6, endpoint.contains('['));
+    connect_with(socket, key);
     socket.connect(endpoint);
-    socket.send(zmq::buffer(kMembersQuestion), zmq::send_flags::dontwait);
+    socket.send(zmq::buffer(key ? kWelcomeQuestion : kMembersQuestion), zmq::send_flags::dontwait);
     zmq::pollitem_t item{socket.handle(), 0, ZMQ_POLLIN, 0};
     const Moment end = steady_now() + patience;
     while (zmq::poll(&item, 1, kLookAtTunnelEvery) == 0 && steady_now() < end)
         if (tunnel != nullptr && !tunnel->trouble().empty()) break;
     Frames answer;
-    if (receive_frames(socket, answer, {2, kDescriptionBytesMax}) != Receipt::whole ||
-        answer.size() != 2)
-        return Error{"no member of raftbus etcd answers"};
+    const std::size_t frames = key ? 3 : 2;
+    if (receive_frames(socket, answer, {frames, kDescriptionBytesMax}) != Receipt::whole ||
+        answer.size() != frames)
+        return Error{key ? "it does not answer" : "no member of raftbus etcd answers"};
     const std::string name(view_of(answer[0]));
     Result<Configuration> configuration = decode_configuration(view_of(answer[1]));
     if (!configuration || name.empty() || name.find_first_of(" \t\r\n") != std::string::npos)
         return Error{"it does not know its members yet"};
-    return ClusterDescription{name, std::move(*configuration)};
+    return ClusterDescription{name, std::move(*configuration), key ? answer[2].to_string() : ""};
 } catch (const zmq::error_t& error) {
     return Error{error.what()};
 }
@@ -77,6 +83,18 @@ Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, 
     Result<ClusterDescription> answer = Error{};
     for (const PeerRoute& route : *routes) {
         answer = inquire_on(route, dialer, patience);
+        if (answer) break;
+    }
+    return answer;
+}
+
+Result<ClusterDescription> ask_for_welcome(const Endpoint& peer, const auth::ClientKey& key,
+                                           Duration patience) {
+    const Resolved resolved = peer.kind == HostKind::name ? resolve_within(peer.host, patience)
+                                                          : Resolved{{peer.host}, {}};
+    Result<ClusterDescription> answer = Error{"its name cannot be resolved: " + resolved.fault};
+    for (const std::string& address : resolved.addresses) {
+        answer = inquire_at_endpoint(Endpoint{address, peer.port}.text(), patience, nullptr, key);
         if (answer) break;
     }
     return answer;

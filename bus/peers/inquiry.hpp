@@ -6,6 +6,7 @@
 
 #include "base/endpoint.hpp"
 #include "bus/peers/dialer.hpp"
+#include "messages/auth/key_files.hpp"
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {
@@ -13,6 +14,7 @@ namespace raftbus {
 struct ClusterDescription {
     std::string name;
     Configuration configuration;  // It is in force at the node that was asked.
+    std::string key_file = {};    // It is the third frame of the answer to kWelcomeQuestion.
 };
 
 // Returns every route to the peer with this endpoint, at each of its URLs. Blocks for up to
@@ -22,5 +24,10 @@ Result<std::vector<PeerRoute>> routes_to(const Endpoint& peer, const PeerDialer&
 
 // Blocks for up to `patience` on each route to the peer. The error gives only the reason.
 Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, Duration patience);
+
+// Asks as an invited node, whose own key and the peer's public key are in `key`. Blocks for up to
+// `patience` on each address of the peer. The error gives only the reason.
+Result<ClusterDescription> ask_for_welcome(const Endpoint& peer, const auth::ClientKey& key,
+                                           Duration patience);
 
 }  // namespace raftbus

@@ -61,7 +61,7 @@ void PeerLink::open_socket() {
     socket_.set(zmq::sockopt::sndhwm, options_.messages_waiting_max);
     // If a connection breaks while libzmq waits for room in its receive queue, the next heartbeat
     // ends the process (libzmq issues 3937, 4767): so the queue has no limit. A program that is not
-    // a peer is not sent more than check() reads.
+    // a peer is not sent more than hear_answers() reads.
     socket_.set(zmq::sockopt::rcvhwm, 0);
     socket_.set(zmq::sockopt::maxmsgsize, std::int64_t{kAnswerBytesMax});
     socket_.set(zmq::sockopt::ipv6, address().contains('['));
@@ -110,13 +110,13 @@ SendResult PeerLink::send(Frames& message) {
 }
 
 bool PeerLink::check(Moment now) {
-    if (!relayed_) hear_answers();
     if (up_ || stirred_) last_sign_ = now;
     stirred_ = false;
     return failed_ || now - last_sign_ >= options_.rebuild_after;
 }
 
 void PeerLink::hear_answers() {
+    if (socket_.handle() == nullptr) return;
     Frames frames;
     for (std::size_t i = 0; i < kAnswersPerCheck; ++i) {
         if (receive_frames(socket_, frames, kAnswerLimits) == Receipt::nothing) return;

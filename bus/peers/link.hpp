@@ -30,7 +30,7 @@ public:
     virtual ~LinkEvents() = default;
     virtual void on_peer_up(NodeId peer) = 0;
     virtual void on_peer_lost(NodeId peer) = 0;
-    // The other end answered, which peers do only to refuse: `frames` is what it said.
+    // The other end has sent a refusal, or a sign of life.
     virtual void on_peer_answer(NodeId peer, const Frames& frames) = 0;
 };
 
@@ -67,7 +67,9 @@ public:
     // Sends at once or not at all. Frame 0 is reserved for the preamble. Leaves `message` empty.
     SendResult send(Frames& message);
 
-    // Reads answers. True: the socket is dead, and needs rebuild().
+    // Reports the answers that the socket has received.
+    void hear_answers();
+    // True: the socket is dead, and needs rebuild().
     bool check(Moment now);
     // Closes the socket and makes a new one; fd() changes. Throws zmq::error_t; then it is closed.
     void rebuild(Moment now);
@@ -91,7 +93,6 @@ public:
 private:
     void open();
     void open_socket();
-    void hear_answers();
     void on_monitor_event(std::uint16_t event);
     void lose();
     std::string_view connect_trouble() const;

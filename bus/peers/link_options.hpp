@@ -36,16 +36,20 @@ struct LinkOptions {
     Duration rebuild_after =
         Milliseconds(5'000);                  // without any sign of life from the socket itself
     Duration takeover = Milliseconds(1'000);  // see messages/peers/admission.hpp
-    int messages_waiting_max = 1000;          // for one peer; further ones are dropped
+    // Further messages for one peer are dropped. On a slow link, the heartbeats of a minute may
+    // wait behind the pieces of a snapshot.
+    int messages_waiting_max = 10'000;
     std::int64_t frame_bytes_max = 64 << 20;
     Terms terms = Terms::node;
+
+    // A slow link must be noticed within a few looks, before an election timeout has passed.
+    Duration look_every() const { return heartbeat / 8; }
 };
 
 // The election timeout is at least two round trips. ZeroMQ's handshake takes up to five round
 // trips. Through a TLS tunnel, it also includes the handshakes of TCP and TLS, which need CPU time
-// too. A ping waits behind the entries on its link, so a busy link must not count as a silent one.
-// One ping in each election timeout suffices. A longer interval shortens the ping's timeout, so
-// that a dead link is found as soon, but that timeout stays above two election timeouts.
+// too. One ping in each election timeout suffices. A longer interval shortens the ping's timeout,
+// so that a dead link is found as soon, but that timeout stays above two election timeouts.
 inline LinkOptions link_options_for(Duration election_timeout, bool tunnelled) {
     constexpr Duration kTunnelHandshakeMin = std::chrono::seconds(5);
     LinkOptions link;

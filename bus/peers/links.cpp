@@ -262,6 +262,7 @@ void PeerLinks::drop(std::unique_ptr<PeerLink>& link, Poller& watched) {
 
 void PeerLinks::check(Moment now, Poller& watched) {
     take_names(now);
+    hear_answers();
     for (auto& [peer, wanted] : wanted_) {
         if (wanted.link) check_key(wanted, now, watched);
         if (!wanted.link) {
@@ -289,6 +290,11 @@ void PeerLinks::check(Moment now, Poller& watched) {
         }
         if (dead || !uses_current(wanted)) rebuild(wanted, now, watched);
     }
+}
+
+void PeerLinks::hear_answers() {
+    for (const auto& [peer, wanted] : wanted_)
+        if (wanted.link) wanted.link->hear_answers();
 }
 
 // A link ends with its key. During a rotation or an upgrade there are several ways to try in turn.
@@ -389,7 +395,9 @@ std::vector<UnreachablePeer> PeerLinks::unreachable() const {
     std::vector<UnreachablePeer> peers;
     for (const auto& [peer, wanted] : wanted_) {
         if (keys_.ways_to(peer).empty())
-            peers.push_back({peer, "it has no credential: create one with raftbus keys add"});
+            peers.push_back(
+                {peer,
+                 "it has no credential: start it with an invitation from raftbus members invite"});
         else if (!wanted.link)
             peers.push_back({peer, wanted.places.current().empty()
                                        ? "its host name cannot be resolved"

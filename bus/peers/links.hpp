@@ -39,6 +39,7 @@ public:
     // To be called regularly, and when the resolver has answered; not while sources are being
     // visited. `watched` serves the links.
     void check(Moment now, Poller& watched);
+    void hear_answers();
     void close();
     // The peer says that it listens there. True: that is new: call check().
     bool peer_is_at(NodeId peer, const std::string& endpoint);

@@ -58,6 +58,7 @@ PeerPort::PeerPort(NodeShared& shared, const KnownKeys& keys, Complaints& compla
       admission_({shared.config.id, cluster_hash(shared.config.cluster), shared.life,
                   shared.config.versions, shared.config.disk != 0},
                  peers_of(shared.config), shared.config.link.takeover),
+      arrivals_(shared.config.link),
       socket_(shared.zmq, zmq::socket_type::router) {
     const LinkOptions& options = shared.config.link;
     socket_.set(zmq::sockopt::linger, 0);
@@ -102,15 +103,41 @@ void PeerPort::take_relayed(std::uint64_t connection, Frames& frames) {
 
 // Answers the message that is being handled. `answer` has no routing id.
 void PeerPort::send_answer(Frames answer) {
-    if (relayed_)
-        return shared_.config.relay()->bus().send(RelayNote::port_answer, relayed_, answer);
-    answer.insert(answer.begin(), std::move(frames_[0]));
+    send_answer({relayed_, std::string(view_of(frames_[0]))}, std::move(answer));
+}
+
+void PeerPort::send_answer(const SlowArrivals::Route& route, Frames answer) {
+    if (route.relayed)
+        return shared_.config.relay()->bus().send(RelayNote::port_answer, route.relayed, answer);
+    answer.insert(answer.begin(), copied_frame(route.routing_id));
     send_frames(socket_, answer);
     set_ready(true);
 }
 
+std::vector<NodeId> PeerPort::answer_slow_peers(Moment now) {
+    std::vector<NodeId> held_up;
+    for (const auto& [connection, holds_up_messages] : arrivals_.look(now)) {
+        if (holds_up_messages) held_up.push_back(connection.peer);
+        if (!connection.takes_signs) continue;
+        Frames sign;
+        sign.push_back(copied_frame(kSignOfLife));
+        send_answer(connection.route, std::move(sign));
+    }
+    return held_up;
+}
+
+void PeerPort::note_sender(SlowArrivals::Connection* connection, const Preamble& preamble) {
+    if (connection == nullptr && relayed_) return;  // A newer connection has replaced this one.
+    if (connection == nullptr)
+        connection = &arrivals_.add({0, std::string(view_of(frames_[0]))},
+                                    zmq_msg_get(frames_[kPreambleFrame].handle(), ZMQ_SRCFD));
+    arrivals_.identify(*connection, preamble.from, preamble.version >= kKnowsSignsOfLife);
+}
+
 void PeerPort::take_message(Moment now) {
+    SlowArrivals::Connection* const connection = arrivals_.delivered(relayed_, view_of(frames_[0]));
     if (frames_.size() == 2 && shared_.config.peer_urls && answer_starting_member()) return;
+    if (frames_.size() == 2 && view_of(frames_[1]) == kWelcomeQuestion) return welcome_invited();
     if (frames_.size() <= kHeadFrame) return complain("short", "it has too few frames", now);
     const auto preamble = decode_preamble(view_of(frames_[kPreambleFrame]));
     if (!preamble) {
@@ -130,6 +157,7 @@ void PeerPort::take_message(Moment now) {
         return refuse(*cause, *preamble, now);
     const auto* admitted = std::get_if<PeerAdmission::Admitted>(&verdict);
     if (admitted == nullptr) return;
+    note_sender(connection, *preamble);
     if (admitted->news)
         on_peer_({preamble->from, preamble->versions().oldest, preamble->version, preamble->formed},
                  preamble->endpoint);
@@ -205,14 +233,29 @@ bool PeerPort::answer_starting_member() {
     const std::string_view question = view_of(frames_[1]);
     if (question != kMembersQuestion && question != kOriginQuestion) return false;
     Frames answer;
-    if (question == kOriginQuestion) {
+    if (question == kOriginQuestion)
         answer.push_back(copied_frame(shared_.config.peer_urls->origin));
-    } else {
-        answer.push_back(copied_frame(shared_.config.cluster));
-        answer.push_back(copied_frame(encode_configuration(admission_.configuration())));
-    }
+    else
+        answer = description();
     send_answer(std::move(answer));
     return true;
+}
+
+// The answer has the server's secret key, so it passes no actor, and no trace or recording.
+void PeerPort::welcome_invited() {
+    const std::optional<auth::NodeKeyFile> file = keys_.file_for_invited(frames_[1]);
+    const Member* const member = file ? admission_.configuration().find(file->node) : nullptr;
+    if (member == nullptr || member->disk != 0) return;
+    Frames answer = description();
+    answer.push_back(copied_frame(file_text(*file)));
+    send_answer(std::move(answer));
+}
+
+Frames PeerPort::description() const {
+    Frames frames;
+    frames.push_back(copied_frame(shared_.config.cluster));
+    frames.push_back(copied_frame(encode_configuration(admission_.configuration())));
+    return frames;
 }
 
 void PeerPort::complain(const std::string& cause, const std::string& text, Moment now) {

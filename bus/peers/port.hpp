@@ -15,6 +15,7 @@
 #include "bus/frames.hpp"
 #include "bus/node_log.hpp"
 #include "bus/peers/round_trips.hpp"
+#include "bus/peers/slow_arrivals.hpp"
 #include "bus/workers/router.hpp"
 #include "messages/peers/admission.hpp"
 
@@ -23,8 +24,11 @@ namespace raftbus {
 // A node that is about to join sends this frame alone to a port with NodeConfig::peer_urls. The
 // answer has two frames: the cluster's name, and the encoded configuration in force.
 inline constexpr std::string_view kMembersQuestion = "raftbus-members";
-// The answer to this frame is one frame with PeerUrlOptions::origin. Older releases do not answer.
+// The answer to this frame is one frame with PeerUrlOptions::origin.
 inline constexpr std::string_view kOriginQuestion = "raftbus-origin";
+// An invited node sends this frame with its own key, before it replicates. The answer is that to
+// kMembersQuestion, and a third frame with the node's key file, which lacks the line "secret".
+inline constexpr std::string_view kWelcomeQuestion = "raftbus-welcome";
 
 class PeerPort final : public EventSource {
 public:
@@ -48,14 +52,24 @@ public:
     bool take(std::size_t bound) override;
     // Takes a message that has arrived on the relay's connection with this number.
     void take_relayed(std::uint64_t connection, Frames& frames);
+    // The relay has accepted that connection on this socket.
+    void note_relayed(std::uint64_t connection, int socket) {
+        arrivals_.add({connection, {}}, socket);
+    }
+    // Sends a sign of life on each slow connection. Returns the peers whose messages are held up.
+    std::vector<NodeId> answer_slow_peers(Moment now);
 
 private:
     void send_answer(Frames answer);
+    void send_answer(const SlowArrivals::Route& route, Frames answer);
     void take_message(Moment now);
+    void note_sender(SlowArrivals::Connection* connection, const Preamble& preamble);
     void take_admitted(const Preamble& preamble, Moment now);
     void refuse(RefusalCause cause, const Preamble& preamble, Moment now);
     bool answer_client();
     bool answer_starting_member();
+    void welcome_invited();
+    Frames description() const;
     void complain(const std::string& cause, const std::string& text, Moment now);
 
     NodeShared& shared_;
@@ -65,6 +79,7 @@ private:
     OnGuest on_guest_;
     OnPeer on_peer_;
     PeerAdmission admission_;
+    SlowArrivals arrivals_;
     zmq::socket_t socket_;
     Router* post_ = nullptr;
     Frames frames_;                  // The message that is being handled.

@@ -116,7 +116,7 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
                           "empty data directory, --join and a new --id");
         case RefusalCause::removed:
             return advise(fmt::format("node {} was removed from the cluster", self.value),
-                          "; stop it and delete its data");
+                          "; stop it and move its data away");
         case RefusalCause::another_formation:
             return advise(
                 fmt::format("it belongs to the cluster with ID {}, but this node's data belongs to "

@@ -13,6 +13,7 @@
 
 #include "base/os/event_source.hpp"
 #include "base/os/strand.hpp"
+#include "base/os/thread_limit.hpp"
 #include "bus/lane.hpp"
 
 namespace raftbus {
@@ -27,6 +28,7 @@ enum class RelayNote : std::uint8_t {
     outgoing,     // The frames are a message for the link.
     port_answer,  // The frames are an answer on the incoming connection with this number.
     // From the relay to the bus.
+    accepted,     // The frame is the descriptor of the incoming connection with this number.
     incoming,     // The frames are a message on the incoming connection with this number.
     link_answer,  // The frames are an answer on the link.
     dropped,      // An outgoing message had no connection, or too many waited.
@@ -69,7 +71,7 @@ public:
     End& relay() { return relay_; }
 
 private:
-    zmq::context_t context_{/*io_threads=*/0};
+    zmq::context_t context_ = make_zmq_context(/*io_threads=*/0);
     End bus_{context_, "inproc://from-relay", relay_}, relay_{context_, "inproc://to-relay", bus_};
 };
 

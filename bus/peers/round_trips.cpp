@@ -30,6 +30,10 @@ void RoundTrips::ping(Moment now) {
     }
 }
 
+void RoundTrips::greet(NodeId peer) {
+    send(peer, kPongMark, "0");
+}
+
 bool RoundTrips::take(NodeId peer, std::string_view head) {
     if (head.size() > kPingBytesMax ||
         (!head.starts_with(kPingMark) && !head.starts_with(kPongMark)))

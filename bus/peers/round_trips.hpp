@@ -21,6 +21,9 @@ public:
     void on_admitted(NodeId peer) { measured_.try_emplace(peer); }
     // Call it regularly. It pings each peer once a second until the peer answers, and then pauses.
     void ping(Moment now);
+    // Sends a pong that measures nothing. The peer learns from it who has connected, which it must
+    // know before a slow message begins.
+    void greet(NodeId peer);
     // Returns false if the head of the peer's message is neither a ping nor a pong.
     bool take(NodeId peer, std::string_view head);
     TimeBuckets of(NodeId peer) const;

@@ -2,6 +2,8 @@
 #include "bus/workers/job_runner.hpp"
 
 #include <string>
+#include <system_error>
+#include <vector>
 
 #include "bus/frames.hpp"
 
@@ -21,26 +23,48 @@ zmq::message_t frame_of(std::unique_ptr<JobRunner::Job> job) {
 
 }  // namespace
 
-JobRunner::JobRunner(JobOutbox& outbox, const char* name, Failed failed)
-    : outbox_(outbox), name_(name), failed_(std::move(failed)) {}
+void JobRunner::start() {
+    ordered_.start("raftbus-jobs");
+    spare_.start("raftbus-spare");
+}
 
-void JobRunner::submit(Job job) {
-    thread_.post(
-        [this, owner = std::make_unique<Job>(std::move(job))]() mutable { run(std::move(owner)); });
-    std::call_once(started_, [this] { thread_.start(name_); });
+void JobRunner::submit(JobKind kind, Job job) {
+    TaskThreads& thread = thread_for(kind, job);
+    thread.post([this, &thread, owner = std::make_unique<Job>(std::move(job))]() mutable {
+        run(thread, std::move(owner));
+    });
+}
+
+TaskThreads& JobRunner::thread_for(JobKind kind, const Job& job) {
+    const bool of_storage = job.actor == ActorName::storage;
+    if (kind == JobKind::ordered && !of_storage) return ordered_;
+    Queue& queue = of_storage ? storage_ : by_id_.at(job.id);
+    if (queue.thread != nullptr) return *queue.thread;
+    const bool is_optional = kind == JobKind::optional;
+    try {
+        queue.own.start(of_storage    ? "raftbus-bodies"
+                        : is_optional ? "raftbus-chores"
+                                      : "raftbus-reads");
+        queue.thread = &queue.own;
+    } catch (const std::system_error&) {
+        queue.thread = is_optional ? &spare_ : &ordered_;
+    }
+    return *queue.thread;
 }
 
 // A waiting job must release what it holds before its actor is destroyed.
 void JobRunner::stop() {
-    thread_.cancel(/*tag=*/0);
-    thread_.stop();
+    std::vector threads{&ordered_, &spare_, &storage_.own};
+    for (Queue& queue : by_id_) threads.push_back(&queue.own);
+    for (TaskThreads* const thread : threads) thread->cancel(/*tag=*/0);
+    for (TaskThreads* const thread : threads) thread->stop();
 }
 
-void JobRunner::run(std::unique_ptr<Job> job) {
+void JobRunner::run(TaskThreads& thread, std::unique_ptr<Job> job) {
     try {
         job->work();
     } catch (const std::exception& error) {
-        thread_.set_paused(true);  // No job may follow one that has failed.
+        thread.set_paused(true);  // No job may follow one that has failed.
         return failed_(job->actor, error);
     }
     outbox_.send(std::move(job));

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-// job_runner: a thread for work that an actor must not wait for. Started with the first job.
+// job_runner: the threads for work that an actor must not wait for.
 //
 // The end of a job is reported to its actor's worker, as a message in that worker's control
 // mailbox.
 #pragma once
 
+#include <array>
 #include <exception>
 #include <functional>
 #include <map>
@@ -20,6 +21,12 @@ namespace raftbus {
 
 class JobOutbox;
 
+// Two threads exist from the start: one for the ordered jobs of the state machine, and a spare one
+// for optional jobs. Every other queue starts its thread with its first job. If the system refuses
+// that thread, the queue uses one of those two for good.
+//
+// Invariants: jobs with the same actor and id run one after the other, and an optional job never
+// shares a thread with a job of another kind.
 class JobRunner {
 public:
     struct Job {
@@ -30,24 +37,33 @@ public:
     };
     // `failed` is called, in the job's thread, with an exception that escapes from a job.
     using Failed = std::function<void(ActorName, const std::exception&)>;
-    JobRunner(JobOutbox& outbox, const char* name, Failed failed);
+    JobRunner(JobOutbox& outbox, Failed failed) : outbox_(outbox), failed_(std::move(failed)) {}
 
-    // From any thread. Jobs run one after the other, in this order.
-    void submit(Job job);
-    // Waits for the running job; those after it are dropped.
+    // Call it before the first job. Throws std::system_error.
+    void start();
+    // Any thread may call it, but only one at a time for each actor.
+    void submit(JobKind kind, Job job);
+    // Waits for the running jobs; those after them are dropped.
     void stop();
 
 private:
-    void run(std::unique_ptr<Job> job);
+    struct Queue {
+        TaskThreads* thread = nullptr;  // It is null before the first job.
+        TaskThreads own;
+    };
+
+    TaskThreads& thread_for(JobKind kind, const Job& job);
+    void run(TaskThreads& thread, std::unique_ptr<Job> job);
 
     JobOutbox& outbox_;
-    const char* const name_;  // of the thread
-    Failed failed_;
-    std::once_flag started_;
-    TaskThreads thread_;  // It uses the other members, so it comes last.
+    const Failed failed_;
+    // The threads use the other members, so they come last.
+    TaskThreads ordered_, spare_;
+    Queue storage_;
+    std::array<Queue, kOwnThreadJobsEnd> by_id_;
 };
 
-// Sends finished jobs to their workers. All runners share it, because each socket is an open file.
+// Sends finished jobs to their workers. All threads share it, because each socket is an open file.
 class JobOutbox {
 public:
     explicit JobOutbox(zmq::context_t& context) : context_(context) {}

@@ -2,6 +2,7 @@
 #include "bus/workers/system_context.hpp"
 
 #include "base/os/clock.hpp"
+#include "base/os/strand.hpp"
 #include "messages/text.hpp"
 
 namespace raftbus {
@@ -90,13 +91,12 @@ WallTime SystemContext::wall_time() const {
     return wall_now();
 }
 
-void SystemContext::run_in_background(JobId id, JobWork work) {
-    JobRunner& runner = self_.actor == ActorName::storage ? shared_.storage_jobs : shared_.jobs;
-    runner.submit({parts_.index, self_.actor, id, std::move(work)});
+void SystemContext::run_in_background(JobId id, JobKind kind, JobWork work) {
+    shared_.jobs.submit(kind, {parts_.index, self_.actor, id, std::move(work)});
 }
 
-void SystemContext::read_in_background(JobId id, JobWork work) {
-    shared_.reads.at(id).submit({parts_.index, self_.actor, id, std::move(work)});
+void SystemContext::pass_on_messages() {
+    StrandPool::share_carried();
 }
 
 void SystemContext::log(LogLevel level, std::string_view text) {

@@ -46,8 +46,8 @@ public:
     Moment now() const override { return now_; }
     WallTime wall_time() const override;
     std::uint64_t random(std::uint64_t bound) override { return random_.below(bound); }
-    void run_in_background(JobId id, JobWork work) override;
-    void read_in_background(JobId id, JobWork work) override;
+    void run_in_background(JobId id, JobKind kind, JobWork work) override;
+    void pass_on_messages() override;
     void log(LogLevel level, std::string_view text) override;
     void note(const Incident& incident, std::string_view text) override {
         shared_.journal.add(now_, incident, text);

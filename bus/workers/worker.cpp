@@ -54,9 +54,11 @@ Worker::Worker(NodeShared& shared, std::size_t index, const WorkerSpec& spec)
     sources_.add(jobs_, static_cast<int>(Rank::control));
 }
 
+// A job that has finished after the last turn must release what it holds while its actor exists.
 Worker::~Worker() {
     end();
     join();
+    for (Frames finished; receive_frames(jobs_.socket(), finished);) finished.clear();
 }
 
 Context& Worker::prepare(ActorName actor) {
@@ -129,11 +131,16 @@ void Worker::start_actors() {
 }
 
 void Worker::round() {
-    fire_timers(steady_now());
+    const Moment now = steady_now();
+    fire_timers(now);
     for (const auto& entry : sources_.entries()) {
         if (ending_.load(std::memory_order_acquire)) return;
         visit(*entry);
     }
+    if (now < chore_.due) return;
+    chore_.due = now + chore_.interval;
+    begin_bus_event();
+    chore_.run();
 }
 
 void Worker::visit(Poller::Entry& entry) {

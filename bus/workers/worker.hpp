@@ -64,11 +64,21 @@ public:
     // ---- in the worker's own turns
     bool serves(ActorName actor) const override { return slot(actor) != nullptr; }
     bool deliver(const Envelope& envelope, const AnyMessage& message) override;
+    // Calls `chore` as the bus's work, at the end of the first turn after each `interval`. Unlike a
+    // timer, it never wakes the worker: the heartbeat timer of the replicator does that anyway.
+    void repeat_while_awake(Duration interval, std::function<void()> chore) {
+        chore_ = {std::move(chore), interval, Moment()};
+    }
     Poller& sources() { return sources_; }
     const Turn& longest_turn() const { return gauge_.longest(); }
 
 private:
     struct Slot;
+    struct Chore {
+        std::function<void()> run;
+        Duration interval{};
+        Moment due = Moment::max();
+    };
     const std::unique_ptr<Slot>& slot(ActorName actor) const {
         return slots_[static_cast<std::size_t>(actor)];
     }
@@ -98,6 +108,7 @@ private:
     std::array<std::unique_ptr<Slot>, kActorCount> slots_;
     Slot* handling_ = nullptr;  // whose code runs; stays after an exception, for the report
     std::function<void()> woken_;
+    Chore chore_;
     Wakeup wakeup_;
     JobInbox jobs_;
     Poller sources_;

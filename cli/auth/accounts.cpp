@@ -64,7 +64,7 @@ void restore_accounts(const auth::Accounts& backup, Session& session) {
                       fmt::format("the backup's keys are protected by passwords, which this "
                                   "cluster cannot require: {}",
                                   enabled[Field::message].text()),
-                      "no key was written; correct that, or use --without authentication");
+                      "correct that, or use --without authentication");
 }
 
 }  // namespace raftbus::cli::keys

@@ -32,11 +32,30 @@ void resume(Session& session);
 void add_node(Session& session);
 void rotate_node(Session& session);
 void refresh(Session& session);
+// Sends the change, and notes its revision.
+void send(Session& session, const auth::KeyChange& request);
+// Returns the change that the command line names, with its times.
+auth::KeyChange request_from(auth::Action action, const Options& options);
 
+// invitation.cpp
+// Adds the learner, and writes its invitation.
+void invite(Session& session, const client::Add& learner, NodeId replaced);
+
+// accounts.cpp
 // Creates a backup's users with passwords and their roles, unless the cluster has its own.
 void restore_accounts(const auth::Accounts& backup, Session& session);
-// For `raftbus restore`, after which no revoked name may be alive again.
-void revoke_as_in(const auth::Keyring& backup, Session& session);
+
+// restored_users.cpp
+// Returns the cluster's users whose credentials the backup knows as revoked. Only reads, and
+// throws Failure if the session has such a credential.
+std::vector<std::string> revoked_in(const auth::Keyring& backup, Session& session);
+// Returns the backup's users with key files that the cluster lacks, and notes which ones it skips.
+// Only reads.
+std::vector<auth::Holder> users_to_restore(const auth::Keyring& backup, Session& session);
+void restore_users(const std::vector<auth::Holder>& users, Session& session);
+// Prints the users with their permissions.
+void list_restored(const std::vector<auth::Holder>& users, Session& session);
+void revoke_all(const std::vector<std::string>& names, Session& session);
 void suspend_others(Session& session);
 
 }  // namespace raftbus::cli::keys

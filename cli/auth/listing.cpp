@@ -6,6 +6,7 @@
 #include "base/program/display.hpp"
 #include "base/suggest.hpp"
 #include "cli/auth/actions.hpp"
+#include "cli/auth/previous_keys.hpp"
 #include "messages/protocol/field.hpp"
 
 namespace raftbus::cli::keys {
@@ -35,8 +36,13 @@ Value::Map summary_of(const Value& entry) {
     const bool node = entry[Field::name].empty();
     std::string_view standing = node ? "active" : entry[Field::standing].text();
     if (standing == "active" && expires && expires <= wall_now()) standing = "expired";
+    Value role = node ? "node" : entry[Field::role];
+    if (auth::Holder{name_in(entry)}.invited())
+        role = entry[Field::replaces].empty()
+                   ? std::string("invitation")
+                   : fmt::format("replaces-n{}", entry[Field::replaces].number());
     return {{"name", name_in(entry)},
-            {"role", node ? "node" : entry[Field::role]},
+            {"role", std::move(role)},
             {"standing", standing},
             {"read", prefixes_cell(entry, "read")},
             {"write", prefixes_cell(entry, "write")},
@@ -93,16 +99,25 @@ const Value& entry_of(const Value& keyring, const std::string& name) {
 
 void list(Session& session) {
     const Value keyring = ask_keyring(session);
-    if (session.output.format == Format::json)
-        return print_json(session.output, Value::Map{{"names", keyring[Field::names]},
-                                                     {"nodes", keyring[Field::nodes]}});
+    const PreviousKeys previous(*session.client, keyring);
+    if (session.output.format == Format::json) {
+        Value::List names = keyring[Field::names].list();
+        for (Value& entry : names) previous.add_use_to(entry);
+        return print_json(session.output,
+                          Value::Map{{"names", names}, {"nodes", keyring[Field::nodes]}});
+    }
     Records records;
     for (const auto& [column, cell] : summary_of({})) records.columns.push_back(column);
+    if (!previous.empty()) records.columns.emplace_back("old_key");
+    const auto add_row = [&](Value::Map summary, const Value& entry) {
+        if (!previous.empty()) summary.emplace_back("old_key", previous.cell_of(entry));
+        records.add_rows(Value::List{std::move(summary)});
+    };
     for (const std::string_view field : {"names", "nodes"})
         for (const Value& entry : keyring[field].list())
-            if (!entry[Field::account].is_true()) records.add_rows(Value::List{summary_of(entry)});
+            if (!entry[Field::account].is_true()) add_row(summary_of(entry), entry);
     for (const Value& account : keyring[Field::accounts].list())
-        records.add_rows(Value::List{summary_of_account(account, keyring[Field::roles])});
+        add_row(summary_of_account(account, keyring[Field::roles]), {});
     print_list(session.output, records);
 }
 

@@ -51,9 +51,14 @@ void init(Session& session) {
         refuse("--nodes", nodes, "is neither a count up to 100 nor a list of node IDs",
                "use a value such as 5 or 2,4,5");
     const std::filesystem::path directory = session.options.words[1];
+    auth::KeyPair server = make_key_pair();
+    if (session.options.given("node-file")) {
+        server.secret = node_keys_in(session.options.text("node-file")).server_secret;
+        server.public_key = public_key_of(server.secret);
+    }
     make_empty_directory(directory);
 
-    const auth::KeyPair server = make_key_pair(), admin = make_key_pair();
+    const auth::KeyPair admin = make_key_pair();
     auth::NodeKeyFile file{.cluster = id_text(draw_id()),
                            .server_secret = server.secret,
                            .founding = {admin.public_key, {.serial = 1}}};

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/program/display.hpp"
-#include "cli/cluster/setting_text.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/blocking/survey.hpp"
 #include "messages/protocol/field.hpp"
@@ -35,6 +35,26 @@ std::string versions_text(const Value& status) {
     const std::string range =
         oldest == newest ? fmt::format("{}", newest) : fmt::format("{}..{}", oldest, newest);
     return cluster == newest ? range : fmt::format("{}, cluster {}", range, cluster);
+}
+
+// True if the nodes that respond support the same versions, and the cluster uses the newest one.
+bool versions_agree(const std::vector<blocking::NodeView>& views) {
+    std::set<std::string> texts;
+    for (const blocking::NodeView& view : views) {
+        if (!view.status) continue;
+        const Value& status = *view.status;
+        if (status[Field::cluster_version].number() != status[Field::speaks][1].number())
+            return false;
+        texts.insert(versions_text(status));
+    }
+    return texts.size() <= 1;
+}
+
+void drop_column(Records& records, std::string_view name) {
+    const auto at = std::ranges::find(records.columns, name) - records.columns.begin();
+    if (at == std::ssize(records.columns)) return;
+    records.columns.erase(records.columns.begin() + at);
+    for (auto& row : records.rows) row.erase(row.begin() + at);
 }
 
 constexpr std::size_t kStatusColumns = 11;
@@ -83,31 +103,6 @@ bool leader_known(const std::vector<blocking::NodeView>& views) {
         return view.status && (*view.status)[Field::leader].number() != 0 &&
                !node::NodeHealth(*view.status).removed;
     });
-}
-
-// Those of the cluster, which explain why a node does not do what its options say.
-void note_settings(const Output& output, const std::vector<blocking::NodeView>& views) {
-    const auto view = std::ranges::find_if(
-        views, [](const blocking::NodeView& one) { return one.status.has_value(); });
-    if (view == views.end()) return;
-    std::vector<std::string> notes;
-    std::size_t lines = 0;
-    for (const Value& setting : (*view->status)[Field::settings].list()) {
-        const std::string_view name = setting[Field::name].text();
-        const std::uint64_t value = setting[Field::value].number();
-        if (setting[Field::revision].number() == 0 || value == 0) continue;
-        notes.push_back(
-            fmt::format("{} is {} on all nodes, set by raftbus config at revision {}", name,
-                        output.err_terminal ? setting_text(name, value) : std::to_string(value),
-                        setting[Field::revision].number()));
-        if (output.columns > 0) lines += height(notes.back(), output.columns);
-    }
-    // The table's header and rules, other notes and the prompt need about this many lines.
-    constexpr std::size_t kOtherLines = 13;
-    if (output.rows > 0 && notes.size() > 1 && views.size() + kOtherLines + lines > output.rows)
-        notes = {fmt::format("{} options are set on all nodes; raftbus config lists them",
-                             notes.size())};
-    for (const std::string& note : notes) output.note(note);
 }
 
 // A node whose program has a newer version than the one in force shows that an upgrade is under
@@ -165,9 +160,7 @@ void print_narrow_status(const Output& output, Records records,
                 digest = std::string(digest.text().substr(0, kDigestDigits));
     for (const std::string_view name : {"first", "commit", "last", "keys", "speaks"}) {
         if (width_as_text(records) <= output.columns) break;
-        const auto at = column(name);
-        records.columns.erase(records.columns.begin() + at);
-        for (auto& row : records.rows) row.erase(row.begin() + at);
+        drop_column(records, name);
     }
     output.out << aligned(records, output.columns);
     // Nodes with the same trouble share a line.
@@ -230,6 +223,7 @@ void print_status(const Output& output, const std::vector<blocking::NodeView>& v
                      "digest", "speaks"},
                     {}};
     for (const blocking::NodeView& view : views) records.rows.push_back(status_row(view));
+    if (versions_agree(views)) drop_column(records, "speaks");
     const std::vector<std::string> troubles = trouble_cells(views, diagnosis);
     Records whole = records;
     if (!std::ranges::all_of(troubles, std::ranges::empty)) {
@@ -243,7 +237,6 @@ void print_status(const Output& output, const std::vector<blocking::NodeView>& v
         print_list(output, whole);
     note_diagnosis(output, diagnosis);
     note_machine(output, views);
-    note_settings(output, views);
     note_cut_histories(output, views);
 }
 
@@ -288,11 +281,16 @@ observe::Diagnosis diagnosis_after(blocking::Client& client,
 }
 
 Exit run_status(Session& session) {
+    std::string mixture;
     const auto views = blocking::survey(
-        *session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s));
+        *session.client, std::min<std::chrono::microseconds>(session.client->timeout(), 1s),
+        &mixture);
     print_status(session.output, views, diagnosis_after(*session.client, views));
     if (const std::string way_back = way_back_text(views); !way_back.empty())
         session.output.note(way_back);
+    if (!mixture.empty())
+        throw Failure(Exit::refused, mixture,
+                      "list only the nodes of one cluster, or correct their host names");
     if (leader_known(views)) return Exit::done;
     const auto waits = [](const blocking::NodeView& view) {
         return view.status && node::NodeHealth(*view.status).lease_wait.count() > 0;
@@ -359,7 +357,9 @@ Verb status_verb() {
             "disk is stalled or full, its state has diverged, or it cannot reach other members. A "
             "narrow terminal shows fewer columns and lists the problems below the table. The "
             "diagnosis is that of trace why, top and the web UI.\n"
-            "During an upgrade, the output also shows whether nodes can still be downgraded.\n"
+            "During an upgrade, the column speaks shows the cluster versions of each node, and a "
+            "note "
+            "shows whether nodes can still be downgraded.\n"
             "Exit codes: 3 no node responds, 4 no responding node knows a leader.",
         .examples = {{{"raftbus status", "show all nodes"},
                       {"raftbus status -o json | jq '.[] | select(.role==\"leader\").node'",

@@ -8,6 +8,7 @@
 #include <ranges>
 
 #include "base/program/display.hpp"
+#include "cli/auth/actions.hpp"
 #include "cli/verb.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/protocol/field.hpp"
@@ -131,9 +132,11 @@ std::vector<Step> plan_replace(Session& session, std::vector<Known> members, std
     const Known* joined = find(members, fresh);
     if (joined == nullptr)
         throw Failure(Exit::refused, fmt::format("n{} is not a member of this cluster", fresh),
-                      fmt::format("start it first: raftbus node --id {} --data DIR --join {} "
-                                  "--learner",
-                                  fresh, session.client->preferred()));
+                      session.client->key()
+                          ? "invite it instead: see raftbus members invite --help"
+                          : fmt::format("start it first: raftbus node --id {} --data DIR --join {} "
+                                        "--learner",
+                                        fresh, session.client->preferred()));
     if (!answers(session, joined->client))
         throw Failure(Exit::unreachable,
                       fmt::format("n{} does not respond at {}; nothing was changed", fresh,
@@ -158,6 +161,10 @@ std::vector<Step> plan(Session& session, std::vector<Known> members) {
             refuse("members", words[0], fmt::format("does not accept --{}", name),
                    "only members update accepts this option; members add takes the addresses as "
                    "arguments");
+    for (const std::string_view name : {"replace", "expires", "out"})
+        if (session.options.given(name))
+            refuse("members", words[0], fmt::format("does not accept --{}", name),
+                   "only members invite accepts this option");
     if (words[0] == "update") {
         takes(2, "NODE, and --peer, --client or both");
         const std::string peer = address_from(session.options, "peer");
@@ -191,7 +198,7 @@ std::vector<Step> plan(Session& session, std::vector<Known> members) {
         return plan_replace(session, std::move(members), member_from(words[1]).value,
                             member_from(words[2]).value);
     }
-    refuse("members", words[0], "is not add, remove, promote, demote, replace or update",
+    refuse("members", words[0], "is not add, invite, remove, promote, demote, replace or update",
            "see raftbus members --help");
 }
 
@@ -218,7 +225,26 @@ void note_promotion(const Session& session, const Step& step) {
                     step.node));
 }
 
+void invite_member(Session& session) {
+    const Options& options = session.options;
+    if (options.words.size() != 4)
+        throw Failure(Exit::refused, "members invite expects NODE PEER CLIENT",
+                      "see raftbus members invite --help");
+    for (const std::string_view name : {"peer", "client", "learner", "dry-run"})
+        if (options.given(name))
+            refuse("members", "invite", fmt::format("does not accept --{}", name),
+                   "see raftbus members invite --help");
+    const std::string peer = endpoint_from("members invite", options.words[2]);
+    const std::string client = endpoint_from("members invite", options.words[3]);
+    keys::invite(session, {.node = member_from(options.words[1]), .peer = peer, .client = client},
+                 options.given("replace") ? member_from(options.text("replace")) : NodeId());
+}
+
 Exit run_members(Session& session) {
+    if (!session.options.words.empty() && session.options.words[0] == "invite") {
+        invite_member(session);
+        return Exit::done;
+    }
     const Value now = session.client->ask(client::Members{});
     if (session.options.words.empty()) {
         print_members(session.output, now);
@@ -235,10 +261,70 @@ Exit run_members(Session& session) {
         last = session.client->ask(step.request, blocking::Effect::writes);
         session.output.note(step.text() + ": done");
         note_promotion(session, step);
+        if (step.op == client::kInfo<client::Remove>.name && session.client->key())
+            session.output.note(fmt::format(
+                "if raftbus keys list still shows n{0}, run raftbus keys revoke n{0}", step.node));
     }
     print_members(session.output, last);
     return Exit::done;
 }
+
+constexpr Subcommand kMembersActions[] = {
+    {.name = "list",
+     .summary = "list the members (the default)",
+     .only = "",
+     .examples = {{{"raftbus members list", "show the ID, kind and addresses of each member"}}}},
+    {.name = "add",
+     .synopsis = "NODE PEER CLIENT",
+     .summary = "add a member",
+     .details = "Adds NODE as a learner, and promotes it to a voter once it has caught up (unless "
+                "--learner is given). A node that is started with --join adds itself.",
+     .only = "learner dry-run",
+     .examples = {{{"raftbus members add 4 tcp://db4:7239 tcp://db4:7238", "add n4"}}}},
+    {.name = "invite",
+     .synopsis = "NODE PEER CLIENT",
+     .summary = "write the file with which a new host joins a secured cluster",
+     .details = "Adds NODE as a learner. The host that starts with the file as its --invitation "
+                "creates its key file, catches up and becomes a voter. Only then is the member of "
+                "--replace removed and revoked. Repeating the command ends the earlier file, and "
+                "raftbus members remove NODE withdraws the invitation.",
+     .only = "replace expires out",
+     .examples =
+         {{{"raftbus members invite 4 tcp://db4:7239 tcp://db4:7238 --replace 2 --out invitation",
+            "invite a host in the place of n2"}}}},
+    {.name = "remove",
+     .synopsis = "NODE",
+     .summary = "remove a member",
+     .details = "The ID of NODE cannot be reused.",
+     .only = "dry-run",
+     .examples = {{{"raftbus members remove 3 --dry-run", "preview the quorum without n3"}}}},
+    {.name = "promote",
+     .synopsis = "NODE",
+     .summary = "make a learner a voter",
+     .details = "Waits until the change is complete.",
+     .only = "dry-run",
+     .examples = {{{"raftbus members promote 4", "let n4 vote"}}}},
+    {.name = "demote",
+     .synopsis = "NODE",
+     .summary = "make a voter a learner",
+     .details = "The node is promoted again once it has caught up (unless --learner is given).",
+     .only = "learner dry-run",
+     .examples = {{{"raftbus members demote 4 --learner", "keep n4 as a learner"}}}},
+    {.name = "replace",
+     .synopsis = "OLD NEW",
+     .summary = "put a learner in the place of a member",
+     .details = "Promotes NEW, which must be a running learner, and then removes OLD.",
+     .only = "dry-run",
+     .examples = {{{"raftbus members replace 2 4", "replace n2 by n4"}}}},
+    {.name = "update",
+     .synopsis = "NODE",
+     .summary = "change the addresses of a member",
+     .details = "A node that is restarted with a different --peers, --peer or --client reports its "
+                "new addresses automatically.",
+     .only = "peer client dry-run",
+     .examples = {{{"raftbus members update 2 --peer tcp://10.0.0.5:7239",
+                    "change the peer address of n2"}}}},
+};
 
 }  // namespace
 
@@ -247,27 +333,23 @@ Verb members_verb() {
         .name = "members",
         .group = "Cluster",
         .synopsis =
-            "[add NODE PEER CLIENT | remove NODE | promote NODE | demote NODE | "
+            "[add NODE PEER CLIENT | invite NODE PEER CLIENT | remove NODE | promote NODE | demote "
+            "NODE | "
             "replace OLD NEW | update NODE --peer ENDPOINT --client ENDPOINT]",
         .summary = "list or change the cluster's members",
-        .details =
-            "Without a subcommand, or with list, the command lists the members.\n"
-            "add: add NODE as a learner, and promote it to a voter once it has caught up (unless "
-            "--learner is given). A node that is started with --join adds itself.\n"
-            "remove: remove NODE from the cluster. Its ID cannot be reused.\n"
-            "promote: make a learner a voter, and wait until the change is complete.\n"
-            "demote: make a voter a learner. The node is promoted again once it has caught up "
-            "(unless --learner is given).\n"
-            "replace: promote NEW, which must be a running learner, and then remove OLD.\n"
-            "update: change the addresses of NODE. A node that is restarted with a different "
-            "--peers, --peer or --client reports its new addresses automatically.\n"
-            "Repeating a change that is already in effect succeeds.",
+        .details = "Repeating a change that is already in effect succeeds.",
+        .subcommands = kMembersActions,
         .options =
             {{.name = "peer", .value = "ENDPOINT", .help = "update: the node's new peer address"},
              {.name = "client",
               .value = "ENDPOINT",
               .help = "update: the node's new client address"},
              {.name = "learner", .help = "add, demote: keep the node as a learner"},
+             {.name = "replace", .value = "NODE", .help = "invite: the member that leaves"},
+             {.name = "expires",
+              .value = "TIME",
+              .help = "invite: how long the invitation is valid (default 1h)"},
+             {.name = "out", .value = "FILE", .help = "invite: the file to write"},
              {.name = "dry-run",
               .help = "show the steps, with the voters and quorum after each, without changing "
                       "anything"}},

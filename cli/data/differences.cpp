@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "cli/data/differences.hpp"
 
-#include "cli/data/requests.hpp"
-
 namespace raftbus::cli {
 
 const OptionSpec kOnlyPrefix{
     .name = "prefix", .value = "PREFIX", .help = "include only keys with this prefix"};
 
 std::vector<KeyDifference> differences(Session& session, std::uint64_t from,
-                                       std::optional<std::uint64_t> to) {
-    const KeyRange range = KeyRange::from(session.options.text("prefix"), session.options);
+                                       std::optional<std::uint64_t> to,
+                                       const std::optional<KeyRange>& part) {
+    const KeyRange range =
+        part.value_or(KeyRange::from(session.options.text("prefix"), session.options));
     ScanItems old(*session.client, range, {.keys = {}, .as_of = LogIndex(from)});
     ScanItems recent(*session.client, range, {.keys = {}, .as_of = LogIndex(to.value_or(0))});
     std::vector<KeyDifference> all;

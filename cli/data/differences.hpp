@@ -2,7 +2,7 @@
 // differences: the keys that differ between two revisions, for diff and undo.
 #pragma once
 
-#include "cli/verb.hpp"
+#include "cli/data/requests.hpp"
 
 namespace raftbus::cli {
 
@@ -14,9 +14,11 @@ struct KeyDifference {
     Value before, after;
 };
 
-// Compares the keys of --prefix, in order. `to`: nullopt for the newest revision. Throws Failure.
+// Compares the keys of --prefix, or only those of `part`, in order. `to`: nullopt for the newest
+// revision. Throws Failure.
 std::vector<KeyDifference> differences(Session& session, std::uint64_t from,
-                                       std::optional<std::uint64_t> to);
+                                       std::optional<std::uint64_t> to,
+                                       const std::optional<KeyRange>& part = {});
 void print_differences(const Output& output, const std::vector<KeyDifference>& all);
 
 }  // namespace raftbus::cli

@@ -51,6 +51,31 @@ bool mark_final(blocking::WatchFeed& feed, std::span<const KeyDifference> change
 
 }  // namespace
 
+std::map<std::uint64_t, KeyRange> changed_ranges(blocking::Client& client,
+                                                 const std::string& prefix,
+                                                 const std::set<std::uint64_t>& revisions) try {
+    const std::uint64_t last = *revisions.rbegin();
+    if (last > client.ask(client::Get{prefix + '.'})[Field::at].number()) return {};
+    blocking::WatchFeed feed(
+        client,
+        {.key = prefix, .prefix = true, .from = *revisions.begin(), .progress_ms = kSilenceMs},
+        [](std::string_view) {});
+    std::map<std::uint64_t, KeyRange> ranges;
+    while (feed.position().from.value_or(0) <= last) {
+        const std::optional<Value> event =
+            feed.next(blocking::WatchFeed::Clock::now() + std::chrono::milliseconds(kSilenceMs));
+        if (!event || !revisions.contains((*event)[Field::revision].number())) continue;
+        const std::string key((*event)[Field::key].text());
+        KeyRange& range = ranges.try_emplace((*event)[Field::revision].number(), KeyRange{key, key})
+                              .first->second;
+        range = {std::min(range.start, key), std::max(range.end.value(), key + '\0')};
+    }
+    return ranges;
+} catch (const Failure& failure) {
+    if (failure.exit >= Exit::interrupted) throw;
+    return {};
+}
+
 std::vector<bool> final_changes(blocking::Client& client, std::span<const KeyDifference> changes,
                                 std::uint64_t revision) {
     std::vector<bool> flags(changes.size());

@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: MPL-2.0
-// final_changes: finds, with one watch, the keys that undo can revert without reading their
-// history.
+// final_changes: finds, with one watch, where undo has to look for changes, and the keys that it
+// can revert without reading their history.
 #pragma once
 
+#include <map>
+#include <set>
 #include <span>
 #include <vector>
 
 #include "cli/data/differences.hpp"
 
 namespace raftbus::cli {
+
+// Returns a range with all keys of the prefix that each revision has changed. Leaves out a revision
+// without changes, and all revisions if a watch cannot tell. Throws Failure.
+std::map<std::uint64_t, KeyRange> changed_ranges(blocking::Client& client,
+                                                 const std::string& prefix,
+                                                 const std::set<std::uint64_t>& revisions);
 
 // Returns one flag for each of `changes`, which are the differences that `revision` made, in key
 // order. A flag is true only if the revision wrote or deleted the key once, the replaced value had

@@ -7,12 +7,14 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cli/data/reaper.hpp"
+#include "cli/data/signal_witness.hpp"
 
 namespace raftbus::cli {
 
@@ -20,23 +22,25 @@ class GuardedCommand {
 public:
     using Variables = std::vector<std::pair<std::string, std::string>>;
 
-    // Starts the command with these variables in addition to the environment. Throws Failure.
-    GuardedCommand(const std::vector<std::string>& words, const Variables& variables,
-                   CommandDeadlines deadlines);
+    // Starts the command with these variables in addition to the environment. The variable
+    // `descriptor_variable` has the number of the inherited descriptor. Throws Failure.
+    GuardedCommand(const std::vector<std::string>& words, Variables variables,
+                   const std::string& descriptor_variable, CommandDeadlines deadlines);
     // Terminates the processes that still run, and waits for them.
     ~GuardedCommand();
     GuardedCommand(const GuardedCommand&) = delete;
     GuardedCommand& operator=(const GuardedCommand&) = delete;
 
     void extend(CommandDeadlines deadlines);
-    // Sends the signal only to the command itself.
-    void send(int signal) const { give({.deadlines = deadlines_, .signal = signal}); }
+    // Passes on a signal that this process has received, unless the command has got it too.
+    void forward(int signal) const;
     void terminate() const { give({.deadlines = deadlines_, .terminate = true}); }
 
     // Returns nullopt while a process runs, and does not wait. Throws Failure if the command could
     // not be started: with exit status 127 if there is no such command, and with 126 otherwise.
-    std::optional<CommandEnding> ending() const;
-    // It becomes readable when ending() has a result.
+    // Calls `on_wait` once, with their names, if the command has left processes that are awaited.
+    std::optional<CommandEnding> ending(const std::function<void(const std::string&)>& on_wait);
+    // It becomes readable when ending() has news.
     int descriptor() const { return socket_; }
 
 private:
@@ -46,6 +50,8 @@ private:
     CommandDeadlines deadlines_;  // The reaper has been sent these.
     pid_t reaper_ = 0;
     int socket_ = -1;
+    bool wait_reported_ = false;
+    std::optional<SignalWitness> witness_;
 };
 
 }  // namespace raftbus::cli

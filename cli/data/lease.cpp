@@ -39,7 +39,7 @@ Exit keep_lease(Session& session, std::uint64_t lease) {
         try {
             renew_lease(session, lease);
         } catch (const Failure& failure) {  // leases do not age while there is no leader
-            if (!failure.transient()) throw;
+            if (!blocking::is_temporary(failure)) throw;
             session.output.note(fmt::format("renewal failed, retrying: {}", failure.what()));
         }
     }
@@ -86,6 +86,32 @@ Exit run_lease(Session& session) {
     return Exit::done;
 }
 
+constexpr Subcommand kLeaseActions[] = {
+    {.name = "list",
+     .summary = "list all leases (the default)",
+     .examples = {{{"raftbus lease list",
+                    "show the remaining time and the number of keys of each lease"}}}},
+    {.name = "grant",
+     .synopsis = "TTL",
+     .summary = "create a lease and print its ID",
+     .details = "Attach a key to the lease with raftbus set --lease ID.",
+     .examples = {{{"raftbus lease grant 10s", "create a lease with a TTL of 10 seconds"}}}},
+    {.name = "renew",
+     .synopsis = "ID",
+     .summary = "restart the lease's TTL",
+     .details = "Exit code 1: the lease has expired or was revoked.",
+     .examples = {{{"raftbus lease renew $id", "renew the lease once"}}}},
+    {.name = "keep-alive",
+     .synopsis = "ID",
+     .summary = "renew the lease until Ctrl-C",
+     .details = "Exit code 1: the lease has expired or was revoked.",
+     .examples = {{{"raftbus lease keep-alive $id", "keep the lease and its keys alive"}}}},
+    {.name = "revoke",
+     .synopsis = "ID",
+     .summary = "end the lease now and delete its keys",
+     .examples = {{{"raftbus lease revoke $id", "delete the lease and all its keys"}}}},
+};
+
 }  // namespace
 
 Verb lease_verb() {
@@ -95,19 +121,15 @@ Verb lease_verb() {
         .synopsis = "[ACTION [TTL|ID]]",
         .summary = "manage leases, which give many keys one time to live (TTL)",
         .details =
-            "Actions:\n"
-            "  list            list all leases (default)\n"
-            "  grant TTL       create a lease and print its ID\n"
-            "  renew ID        restart the lease's TTL\n"
-            "  keep-alive ID   renew the lease until Ctrl-C\n"
-            "  revoke ID       end the lease now and delete its keys\n"
             "Attach a key to a lease with raftbus set --lease ID. Renewing a lease produces no "
             "watch events.\n"
             "Exit code 1: the lease has expired or was revoked.",
+        .subcommands = kLeaseActions,
         .examples = {{{"id=$(raftbus lease grant 10s)", "create a lease with a TTL of 10 seconds"},
                       {"raftbus lease keep-alive $id", "keep the lease and its keys alive"},
                       {"raftbus lease revoke $id", "delete the lease and all its keys"}}},
         .words_max = 2,
+        .runs_long = true,
         .run = run_lease};
 }
 

@@ -59,7 +59,7 @@ Verb apply_verb() {
             .details =
                 "The nodes must run a program with a state machine "
                 "(docs/start/tutorials/machine.md). Several words are joined with spaces. A single "
-                "word that is - or begins with @ needs --literal. "
+                "word that is -, or @ and the name of an existing file, needs --literal. "
                 "Retries use a session, so the command is applied at most once.\n"
                 "Exit codes: 1 the machine rejected the command, 4 not executed (safe to retry), 5 "
                 "timed out (the command may or may not have been applied).",

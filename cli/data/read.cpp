@@ -8,6 +8,7 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
+#include "observe/page/listing.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -157,6 +158,45 @@ Exit run_sorted_scan(Session& session, client::Scan scan, std::uint64_t limit) {
     return Exit::done;
 }
 
+// A folder is listed like a key that has no revision.
+Exit run_level_scan(Session& session, client::Scan scan, std::uint64_t limit) {
+    for (const std::string_view name : {"start", "end", "reverse", "sort"})
+        if (session.options.given(name))
+            throw Failure(Exit::refused, fmt::format("--one-level cannot be used with --{}", name),
+                          "it lists the names below a prefix in ascending order");
+    scan.keys_only = true;
+    const auto read = [&](const client::Scan& part) {
+        scan.keys = part.keys;
+        scan.limit = part.limit;
+        Value reply = session.client->ask(scan);
+        if (!scan.as_of) scan.as_of = LogIndex(reply[Field::at].number());
+        return reply;
+    };
+    const Blob prefix{session.options.word(0)};
+    const Format format = session.output.list_format();
+    Value::List items;
+    Value next = prefix;
+    std::uint64_t listed = 0;
+    while (!next.empty() && listed < limit && session.output.out) {
+        constexpr std::uint64_t kPageRows = 1000;
+        const observe::page::ListedPage page =
+            observe::page::list_rows(read, Value::Map{{"prefix", prefix}, {"start", next}},
+                                     {.rows = std::min(limit - listed, kPageRows)});
+        for (const observe::page::ListedRow& row : page.rows)
+            items.emplace_back(Value::List{Blob{row.name}, Value(),
+                                           row.count > 0 ? Value() : Value(row.revision)});
+        if (format == Format::text) print_items(session.output, std::exchange(items, {}), true);
+        listed += page.rows.size();
+        next = page.next;
+    }
+    if (listed == 0) hint_if_pattern(session);
+    print_items(session.output, items, true);
+    if (!next.empty() && listed == limit)
+        session.output.note(
+            fmt::format("these are the first {} names; raise --limit to see more", limit));
+    return Exit::done;
+}
+
 Exit run_scan(Session& session) {
     const Options& options = session.options;
     const std::uint64_t limit = options.number("limit").value_or(
@@ -164,6 +204,7 @@ Exit run_scan(Session& session) {
     client::Scan request = scan_from(options);
     request.keys_only = options.on("keys-only");
     request.reverse = options.on("reverse");
+    if (options.on("one-level")) return run_level_scan(session, request, limit);
     if (options.given("sort")) return run_sorted_scan(session, request, limit);
     ScanItems scan(*session.client, range_in(options), request, limit);
     if (!scan.item()) hint_if_pattern(session);
@@ -266,6 +307,9 @@ Verb scan_verb() {
                      .value = "N",
                      .help = "maximum number of keys (default: 1000 on a terminal, otherwise all)"},
                     {.name = "keys-only", .help = "print the keys without their values"},
+                    {.name = "one-level",
+                     .help = "list each name only up to the next / after PREFIX, so that one line "
+                             "stands for a whole folder; prints no values"},
                     {.name = "reverse", .help = "list the keys in descending order"},
                     {.name = "sort",
                      .value = "BY",

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <iostream>
 
 #include "base/program/display.hpp"
@@ -12,6 +13,16 @@
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus::cli {
+namespace {
+
+bool may_mean_a_file(const std::string& word) {
+    if (!word.starts_with('@')) return word == "-";
+    std::error_code ignored;  // A word that is no valid path is text.
+    const auto status = std::filesystem::status(word.substr(1), ignored);
+    return std::filesystem::exists(status) && !std::filesystem::is_directory(status);
+}
+
+}  // namespace
 
 const OptionSpec kConsistency{
     .name = "consistency",
@@ -26,7 +37,7 @@ const OptionSpec kStart{
 const OptionSpec kEnd{.name = "end", .value = "KEY", .help = "end of the key range (exclusive)"};
 const OptionSpec kNoRetry{.name = "no-retry",
                           .help = "send the request once, without a session, and do not retry"};
-const OptionSpec kLiteral{.name = "literal", .help = "accept a value that is - or begins with @"};
+const OptionSpec kLiteral{.name = "literal", .help = "take the value - or @FILE as text"};
 const OptionSpec kFile{.name = "file",
                        .value = "FILE",
                        .help = "read the value from this file instead, or from stdin with -"};
@@ -58,7 +69,7 @@ Value write(Session& session, NativeRequest request) {
 
 std::string value_from(const Options& options, const std::string& word,
                        std::string_view file_option) {
-    if (options.on("literal") || (word != "-" && !word.starts_with('@'))) return word;
+    if (options.on("literal") || !may_mean_a_file(word)) return word;
     constexpr std::size_t kQuotedBytesMax = 60;
     throw Failure(
         Exit::refused,
@@ -127,7 +138,7 @@ const Value* ScanItems::item() {
     more_ = page_[Field::more].is_true() && !items.empty();
     if (items.empty()) return nullptr;
     left_ -= std::min<std::uint64_t>(left_, items.size());
-    if (!request_.as_of) request_.as_of = LogIndex(page_[Field::at].number());
+    if (pinned_ && !request_.as_of) request_.as_of = LogIndex(page_[Field::at].number());
     range_.prefix = false;
     if (request_.reverse)
         range_.end = items.back()[0].text();

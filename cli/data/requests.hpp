@@ -16,8 +16,9 @@ client::Get get_from(const Options& options, std::string_view key);
 std::uint64_t positive_option(const Options& options, std::string_view name);
 // Sends a write, and retries it unless --no-retry is given. Throws Failure unless it succeeds.
 Value write(Session& session, NativeRequest request);
-// Returns a value from the command line. Without --literal, throws Failure for "-" and "@…", which
-// scripts for release 1.x use for files. `file_option` is the option that reads a file instead.
+// Returns a value from the command line. Without --literal, throws Failure for "-", and for "@FILE"
+// if that file exists: other tools read stdin or the file there, so the user may expect its
+// content. `file_option` is the option that reads a file instead.
 std::string value_from(const Options& options, const std::string& word,
                        std::string_view file_option = "--file");
 // Returns the content of a file, or of stdin for "-". Throws Failure.
@@ -51,6 +52,12 @@ public:
               std::uint64_t limit = UINT64_MAX)
         : client_(client), range_(std::move(range)), request_(request), left_(limit) {}
 
+    // Each page is read at the newest revision instead, so a long scan outlasts any failover.
+    ScanItems unpinned() && {
+        pinned_ = false;
+        return std::move(*this);
+    }
+
     // [key, value, revision]; null at the end. Valid until next(). Throws Failure.
     const Value* item();
     void next() { ++at_; }
@@ -65,6 +72,7 @@ private:
     Value page_;
     std::size_t at_ = 0;
     bool more_ = true;
+    bool pinned_ = true;
 };
 
 }  // namespace raftbus::cli

@@ -16,7 +16,9 @@ std::string key_text(const Value& step) {
     return escaped(step[Field::key].text());
 }
 
-// What one step did, on one line or, for scans, several.
+void print_branch(const Output& output, const Value& transaction, const Value& reply);
+
+// What one step did, on one line or, for scans and transactions, several.
 void print_result(const Output& output, const Value& step, const Value& result) {
     const std::string_view op = step[Field::op].text();
     if (op == "SET") {
@@ -27,6 +29,9 @@ void print_result(const Output& output, const Value& step, const Value& result) 
     } else if (op == "APPEND") {
         output.out << fmt::format("append {}: {} bytes\n", key_text(step),
                                   result[Field::size].number());
+    } else if (op == "TXN") {
+        output.out << fmt::format("txn: {}\n", result[Field::succeeded].is_true() ? "OK" : "ELSE");
+        print_branch(output, step, result);
     } else if (op == "COUNT") {
         output.out << fmt::format("count: {} keys\n", result[Field::count].number());
     } else if (!result[Field::deleted].empty()) {
@@ -51,6 +56,13 @@ void print_result(const Output& output, const Value& step, const Value& result) 
                                   escaped(result[Field::previous][Field::value].text()));
 }
 
+void print_branch(const Output& output, const Value& transaction, const Value& reply) {
+    const Value::List& steps =
+        transaction[reply[Field::succeeded].is_true() ? "then" : "else"].list();
+    for (std::size_t i = 0; i < steps.size(); ++i)
+        print_result(output, steps[i], reply[Field::results][i]);
+}
+
 Exit run_txn(Session& session) {
     if (session.options.words.empty() && session.runner.in_shell())
         throw Failure(Exit::refused, "cannot read a transaction from stdin inside the shell",
@@ -67,10 +79,7 @@ Exit run_txn(Session& session) {
     } else {
         session.output.out << fmt::format("{} revision {}\n", held ? "OK" : "ELSE",
                                           reply[Field::revision].number());
-        const Value sent(request);
-        const Value::List& steps = sent[held ? "then" : "else"].list();
-        for (std::size_t i = 0; i < steps.size(); ++i)
-            print_result(session.output, steps[i], results[i]);
+        print_branch(session.output, Value(request), reply);
     }
     return held ? Exit::done : Exit::answered_no;
 }
@@ -91,7 +100,8 @@ Verb txn_verb() {
             "A condition on a key has one of the fields value, revision (0 means that the key does "
             "not exist) or present (true or false). A condition on a prefix has count or "
             "unchanged_since (a revision). A condition can also name a lease. The operations are "
-            "SET, DELETE, GET, SCAN, COUNT, INCREMENT and APPEND; docs/reference/protocol.md lists "
+            "SET, DELETE, GET, SCAN, COUNT, INCREMENT, APPEND and TXN; docs/reference/protocol.md "
+            "lists "
             "their fields, and any other field is refused. Write bytes that are not UTF-8 as "
             "{\"base64\": \"...\"}. The input may have up to 32 MiB.\n"
             "Exit code 1: a condition failed, and the else branch was executed.",

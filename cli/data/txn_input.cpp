@@ -13,6 +13,7 @@
 #include "base/program/input/json_reader.hpp"
 #include "base/program/options.hpp"
 #include "base/suggest.hpp"
+#include "clients/cpp/core/empty_prefix.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus::cli {
@@ -43,9 +44,9 @@ constexpr TxnShape kTxnSteps[] = {
     {"COUNT", "prefix start end", "", "no_end keys_only reverse", "op consistency"},
     {"INCREMENT", "key", "", "", "op by"},
     {"APPEND", "key value", "", "", "op"},
+    {"TXN", "", "", "", "op if then else"},
 };
-// DELETE is two steps of the protocol, and the command line has no nested transactions.
-static_assert(std::size(kTxnSteps) + 2 == std::variant_size_v<client::TxnStep>,
+static_assert(std::size(kTxnSteps) + 1 == std::variant_size_v<client::TxnStep>,
               "each step needs a shape; DELETE has two");
 
 [[noreturn]] void refuse_txn(const std::string& why, std::string_view advice) {
@@ -127,7 +128,11 @@ Value::Map txn_fields(const Value::Map& given, const TxnShape& shape, const std:
     return fields;
 }
 
-Value::Map txn_step(const Value::Map& given, const std::string& place) {
+void convert_txn_parts(Value::Map& fields, const std::string& path);
+
+// `path` is the position of the step, such as "then[0].else[2]".
+Value::Map txn_step(const Value::Map& given, const std::string& path) {
+    const std::string place = path + ": ";
     const Value* op = spelled_field(given, "op");
     const TxnShape* shape = std::ranges::find_if(
         kTxnSteps, [&](const TxnShape& one) { return op && is_spelling_of(op->text(), one.name); });
@@ -140,7 +145,27 @@ Value::Map txn_step(const Value::Map& given, const std::string& place) {
         shape = &kTxnRangeDelete;
     Value::Map step = txn_fields(given, *shape, place);
     std::ranges::find(step, "op", &Value::Map::value_type::first)->second = shape->name;
+    if (shape->name == "TXN") convert_txn_parts(step, path + ".");
+    if (deletes_empty_prefix(step))
+        refuse_txn(place + "an empty prefix would delete every key",
+                   R"(to do that, write "start": "", "no_end": true)");
     return step;
+}
+
+// Converts the conditions and steps of a transaction. The JSON reader bounds the recursion.
+void convert_txn_parts(Value::Map& fields, const std::string& path) {
+    for (auto& [name, value] : fields) {
+        if (name == "op" || name == "prev") continue;
+        if (!std::holds_alternative<Value::List>(value.data)) value = Value::List{value};
+        std::size_t index = 0;
+        for (Value& part : std::get<Value::List>(value.data)) {
+            const std::string position = fmt::format("{}{}[{}]", path, name, index++);
+            const std::string place = position + ": ";
+            const Value::Map& given = txn_object(part, place);
+            part =
+                name == "if" ? txn_fields(given, kTxnCondition, place) : txn_step(given, position);
+        }
+    }
 }
 
 Value transaction_json(Input& text) try {
@@ -163,19 +188,8 @@ Value::Map read_transaction(Input input) {
     Value::Map given = txn_object(json, "the transaction is ");
     std::erase(given, Value::Map::value_type("op", "TXN"));
     Value::Map request{{"op", "TXN"}};
-    for (auto& [name, value] : txn_fields(given, kTxnWhole, "")) {
-        if (name != "prev") {
-            if (!std::holds_alternative<Value::List>(value.data)) value = Value::List{value};
-            std::size_t index = 0;
-            for (Value& part : std::get<Value::List>(value.data)) {
-                const std::string place = fmt::format("{}[{}]: ", name, index++);
-                const Value::Map& fields = txn_object(part, place);
-                part = name == "if" ? txn_fields(fields, kTxnCondition, place)
-                                    : txn_step(fields, place);
-            }
-        }
-        request.emplace_back(name, std::move(value));
-    }
+    request.append_range(txn_fields(given, kTxnWhole, ""));
+    convert_txn_parts(request, "");
     return request;
 }
 

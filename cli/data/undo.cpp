@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-// undo: reverts the changes of one revision.
+// undo: reverts the changes of some revisions.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
+#include <ranges>
+#include <set>
 #include <span>
 
 #include "base/program/display.hpp"
@@ -10,6 +13,7 @@
 #include "cli/data/differences.hpp"
 #include "cli/data/final_changes.hpp"
 #include "cli/data/requests.hpp"
+#include "cli/data/write_series.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
 
@@ -25,11 +29,28 @@ struct Revert {
 // Finds what is left to do by the history of each key.
 class UndoPlan {
 public:
-    UndoPlan(Session& session, std::uint64_t revision)
-        : client_(*session.client), revision_(revision) {
-        if (revision == 1) return;
-        std::vector<KeyDifference> changes = differences(session, revision - 1, revision);
-        const std::vector<bool> is_final = final_changes(client_, changes, revision);
+    UndoPlan(Session& session, const std::set<std::uint64_t>& revisions)
+        : client_(*session.client) {
+        // Without these ranges, each batch of a deletion would cost two scans of all keys.
+        std::map<std::uint64_t, KeyRange> ranges;
+        if (revisions.size() > 1)
+            ranges = changed_ranges(client_, session.options.text("prefix"), revisions);
+        for (const std::uint64_t revision : revisions) {
+            revision_ = revision;
+            if (revision == 1) continue;
+            const auto range = ranges.find(revision);
+            add_all(session, differences(session, revision - 1, revision,
+                                         range == ranges.end() ? std::nullopt
+                                                               : std::optional(range->second)));
+        }
+    }
+
+    std::vector<Revert> reverts;
+    std::uint64_t reverted = 0;  // keys that an earlier undo has reverted
+
+private:
+    void add_all(const Session& session, std::vector<KeyDifference> changes) {
+        const std::vector<bool> is_final = final_changes(client_, changes, revision_);
         Progress progress(session.output);
         for (std::size_t i = 0; i < changes.size(); ++i) {
             if (is_final[i])
@@ -40,10 +61,6 @@ public:
         }
     }
 
-    std::vector<Revert> reverts;
-    std::uint64_t reverted = 0;  // keys that an earlier undo has reverted
-
-private:
     // The key's changes from the revision on, the oldest first. Later ones may be cut short: if
     // there are more than two, the key cannot be reverted anyway.
     Value::List events_of(const std::string& key) {
@@ -119,7 +136,7 @@ private:
     }
 
     blocking::Client& client_;
-    const std::uint64_t revision_;
+    std::uint64_t revision_ = 0;           // The changes of this revision are being added.
     std::map<std::uint64_t, bool> alive_;  // by lease
 };
 
@@ -155,27 +172,24 @@ NativeRequest take_transaction(std::span<const Revert>& left) {
     return request;
 }
 
-// Returns the revision of the last transaction.
-std::uint64_t revert_all(Session& session, const UndoPlan& plan, std::uint64_t revision) {
-    std::uint64_t last = 0;
+void revert_all(Session& session, const UndoPlan& plan, std::uint64_t first_revision) {
+    WriteSeries series(session, "undone");
     for (std::span<const Revert> left = plan.reverts; !left.empty();) {
-        const std::size_t all = plan.reverts.size() + plan.reverted;
-        const std::string so_far =
-            fmt::format("{} of {} keys are reverted", all - left.size(), all);
+        const std::size_t before = left.size();
         Value reply;
         try {
             reply = write(session, take_transaction(left));
         } catch (const Failure& failure) {
-            throw Failure(
-                failure.exit, failure.what(),
-                fmt::format("{}; remove the cause, and repeat the command to continue", so_far));
+            series.fail(failure, "remove the cause, and repeat the command to continue");
         }
         if (!reply[Field::succeeded].is_true())
-            throw Failure(Exit::answered_no, "a key was written during the undo: " + so_far,
-                          fmt::format("raftbus diff {} shows what still differs", revision - 1));
-        last = reply[Field::revision].number();
+            series.fail(
+                {Exit::answered_no, "a key was written during the undo",
+                 fmt::format("raftbus diff {} shows what still differs", first_revision - 1)},
+                "");
+        series.add(reply[Field::revision].number(), before - left.size());
     }
-    return last;
+    series.finish();
 }
 
 // A key that expires usually belongs to a process, such as the holder of a lock.
@@ -193,8 +207,11 @@ void warn_of_expiring_keys(const Output& output, const UndoPlan& plan) {
 }
 
 Exit run_undo(Session& session) {
-    const std::uint64_t revision = positive_from("revision", session.options.words[0]);
-    const UndoPlan plan(session, revision);
+    std::set<std::uint64_t> revisions;
+    for (const std::string& word : session.options.words)
+        revisions.insert(positive_from("revision", word));
+    const std::string revision = fmt::to_string(fmt::join(revisions, " or "));
+    const UndoPlan plan(session, revisions);
     if (plan.reverts.empty() && plan.reverted > 0)
         throw Failure(Exit::answered_no,
                       fmt::format("revision {} is already undone: each key was written again with "
@@ -213,11 +230,8 @@ Exit run_undo(Session& session) {
         print_differences(session.output, changes);
         return Exit::done;
     }
-    const std::uint64_t last = revert_all(session, plan, revision);
+    revert_all(session, plan, *revisions.begin());
     warn_of_expiring_keys(session.output, plan);
-    print_record(session.output,
-                 {{"ok", true}, {"revision", last}, {"undone", std::uint64_t{plan.reverts.size()}}},
-                 fmt::format("OK revision {} undone {}", last, plan.reverts.size()));
     return Exit::done;
 }
 
@@ -227,11 +241,13 @@ Verb undo_verb() {
     return {
         .name = "undo",
         .group = "Data",
-        .synopsis = "REVISION",
-        .summary = "revert the changes of one revision",
+        .synopsis = "REVISION...",
+        .summary = "revert the changes of one or more revisions",
         .details =
             "Writes the earlier values in a new transaction, or in several if they exceed 512 "
-            "keys or 8 MiB. Each key is restored with its lease, if the lease is still alive, or "
+            "keys or 8 MiB, and prints the revision of each. No two of the given revisions may "
+            "have changed the same key. Each key is restored with its lease, if the lease is still "
+            "alive, or "
             "with its remaining time to live. Keys that expired at the revision are not restored. "
             "If the command is interrupted, repeat it to continue. History must be enabled.\n"
             "Exit code 1: one of the keys was written later, or there is nothing to undo.",
@@ -242,7 +258,7 @@ Verb undo_verb() {
                       {"raftbus undo 1044 --dry-run", "show what the write changed"},
                       {"raftbus undo 1044 --prefix user/", "restore part of a deleted range"}}},
         .words_min = 1,
-        .words_max = 1,
+        .words_max = SIZE_MAX,
         .run = run_undo};
 }
 

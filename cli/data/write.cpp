@@ -7,6 +7,7 @@
 #include "base/program/display.hpp"
 #include "base/program/progress.hpp"
 #include "cli/data/requests.hpp"
+#include "cli/data/write_series.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
 
@@ -99,20 +100,25 @@ Exit delete_range(Session& session) {
                       "use raftbus txn: a TXN can test and SCAN the range first");
     const client::DeleteRange request{.keys = range.span(),
                                       .limit = positive_option(options, "batch")};
-    std::uint64_t deleted = 0, all = 0;
+    std::uint64_t all = 0;
     if (request.limit > 0)
         all = session.client->ask(client::Count{{.keys = request.keys}})[Field::count].number();
-    Value reply;
-    for (Progress progress(session.output); reply.empty() || reply[Field::more].is_true();) {
-        reply = write(session, request);
-        deleted += reply[Field::deleted].number();
-        if (all > 0) progress.count("deleting", deleted, std::max(all, deleted), "keys");
+    WriteSeries series(session, "deleted");
+    try {
+        Progress progress(session.output);
+        for (bool more = true; more;) {
+            const Value reply = write(session, request);
+            more = reply[Field::more].is_true();
+            if (session.output.out_terminal) progress.clear();
+            series.add(reply[Field::revision].number(), reply[Field::deleted].number());
+            if (all > 0)
+                progress.count("deleting", series.keys(), std::max(all, series.keys()), "keys");
+        }
+    } catch (const Failure& failure) {
+        series.fail(failure, "repeat the command to continue");
     }
-    print_written(
-        session,
-        Value::Map{{"ok", true}, {"revision", reply[Field::revision]}, {"deleted", deleted}},
-        fmt::format(" deleted {}", deleted));
-    return deleted > 0 ? Exit::done : Exit::answered_no;
+    series.finish();
+    return series.keys() > 0 ? Exit::done : Exit::answered_no;
 }
 
 Exit run_delete(Session& session) {
@@ -174,8 +180,8 @@ Verb set_verb() {
         .synopsis = "KEY VALUE",
         .summary = "set the value of a key",
         .details =
-            "Give either VALUE or --file. A VALUE that is - or begins with @ needs --literal. "
-            "A write that receives no reply is retried "
+            "Give either VALUE or --file. A VALUE that is -, or @ and the name of an existing "
+            "file, needs --literal. A write that receives no reply is retried "
             "until the timeout. Retries use a session, so the write is applied at most once.\n"
             "Exit codes: 1 a condition failed, 4 not executed (safe to retry), 5 timed out (the "
             "write may or may not have been applied).",
@@ -218,7 +224,8 @@ Verb delete_verb() {
             .details =
                 "A range is deleted atomically at one revision, and requests for its keys wait "
                 "until the deletion is complete. With --batch, the range is deleted in several "
-                "steps, other requests run between the steps, and progress is shown.\n"
+                "steps, and other requests run between them. Each step prints its revision, which "
+                "raftbus undo takes, and the number of keys so far.\n"
                 "Exit code 1: the key was not found, or a condition failed.",
             .options = {kIfRevision,
                         kIfValue,

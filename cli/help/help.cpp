@@ -274,7 +274,8 @@ std::string help_for(const Verb& verb, const Subcommand& subcommand, const Outpu
     page.examples = subcommand.examples;
     const std::vector<std::string> refused = split(subcommand.without, ' ');
     std::erase_if(page.options, [&](const OptionSpec& spec) {
-        return std::ranges::contains(refused, spec.name);
+        return std::ranges::contains(refused, spec.name) ||
+               (subcommand.only && !std::ranges::contains(split(*subcommand.only, ' '), spec.name));
     });
     return help_for(page, output);
 }

@@ -31,7 +31,16 @@ const Subcommand* subcommand_in(const std::vector<std::string>& words) {
     const Verb* verb = words.empty() ? nullptr : find_verb(words[0]);
     if (verb == nullptr || verb->subcommands.empty()) return nullptr;
     const std::vector<std::string> meant = without_aliases(words);
-    return meant.size() > 1 ? &subcommand_named(*verb, meant[1]) : nullptr;
+    // An alias may omit the default subcommand, as that of "members list" does.
+    const std::vector<std::string>& named = meant.size() > 1 ? meant : words;
+    return named.size() > 1 ? &subcommand_named(*verb, named[1]) : nullptr;
+}
+
+// True if the page of the command that the words name also describes their second word.
+bool is_on_page_of_verb(const std::vector<std::string>& words) {
+    const Verb& verb = verb_named(words[0]);
+    const std::string_view alternatives = verb.synopsis.substr(0, verb.synopsis.find(' '));
+    return alternatives.contains('|') && std::ranges::contains(split(alternatives, '|'), words[1]);
 }
 
 void write_manual_page(const std::string& folder, const std::string& name,
@@ -75,7 +84,8 @@ Exit run_help(Session& session) {
         return Exit::done;
     }
     const Subcommand* subcommand = session.options.given("man") ? nullptr : subcommand_in(words);
-    if (words.size() > 1 && subcommand == nullptr)
+    if (words.size() > 1 && subcommand == nullptr &&
+        (session.options.given("man") || !is_on_page_of_verb(words)))
         throw Failure(Exit::refused,
                       fmt::format("help expects one command; {} given", words.size()),
                       fmt::format("raftbus help {} describes all forms of that command",

@@ -6,6 +6,7 @@
 #include "base/program/progress.hpp"
 #include "cli/maintenance/backup_fetch.hpp"
 #include "cli/maintenance/machine_restore.hpp"
+#include "cli/maintenance/restore_plan.hpp"
 #include "cli/maintenance/state_copy.hpp"
 #include "cli/runner.hpp"
 #include "messages/peers/machine_cluster.hpp"
@@ -35,11 +36,12 @@ Exit verify(Session& session, const std::string& path) {
     const StateCopy copy = StateCopy::unpacked(session, path);
     if (copy.head().local) session.output.note("warning: " + node::local_warning(copy.head()));
     Value::Map record = record_of(copy.head());
-    record.emplace_back("keys", copy.counts().keys);
+    std::uint64_t keys = 0;  // A restore writes these, also if the backup has --at.
+    moving::each_key(copy.view(), LargeValueAccess::size_only, [&](const auto&) { ++keys; });
+    record.emplace_back("keys", keys);
     record.emplace_back("sound", true);
     std::string text =
-        fmt::format("sound: {}, {} keys", line_of(copy.head(), session.output.out_terminal),
-                    copy.counts().keys);
+        fmt::format("sound: {}, {} keys", line_of(copy.head(), session.output.out_terminal), keys);
     if (const std::string name(machine_of_cluster(copy.head().cluster_name)); !name.empty()) {
         const std::uint64_t version = moving::machine_version_in(copy);
         record.emplace_back("machine", name);
@@ -56,8 +58,8 @@ Exit run_backup(Session& session) {
     if (path == "-" && session.output.out_terminal)
         throw Failure(Exit::refused, "a backup is binary, so it is not written to a terminal",
                       "name a file, or redirect the output");
-    if (path != "-") refuse_replacing(path, session.options.on("force"));
-    node::BackupWriter writer(path, session.output.out);
+    refuse_replacing(path, session.options.on("force"));
+    node::BackupWriter writer(path, session.output.out, session.options.on("force"));
     node::BackupHead kept;
     if (const auto at =
             session.options.number("at"))  // only the state tells how far back it reaches
@@ -67,7 +69,7 @@ Exit run_backup(Session& session) {
             session, [&](const node::BackupHead& head) { writer.begin(kept = head); },
             [&](std::string_view bytes) { writer.add(bytes); });
     writer.finish();
-    if (path == "-") {
+    if (is_stream(path)) {
         session.output.note(line_of(kept, session.output.err_terminal));
         return Exit::done;
     }

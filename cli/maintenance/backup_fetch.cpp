@@ -6,6 +6,7 @@
 #include "base/program/progress.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/raft/versions.hpp"
 #include "node/http/trouble.hpp"
 
 namespace raftbus::cli {
@@ -70,6 +71,55 @@ void warn_of_local(const Output& output, const node::BackupHead& head, const Val
                         last));
 }
 
+// The node from which a backup or a view is read.
+struct SourceNode {
+    explicit SourceNode(Session& session) : SourceNode(*session.client, current_node(session)) {}
+    SourceNode(blocking::Client& cluster, const std::optional<std::string>& current)
+        : local(!current),
+          endpoint(current ? *current : furthest_node(cluster)),
+          client({endpoint}, cluster.timeout(), cluster.key()),
+          status(client.ask(client::Status{})),
+          patient({endpoint}, std::max(cluster.timeout(), node::backup_begin_timeout(status)),
+                  cluster.key()) {
+        if (local) expect_key_served(client);
+    }
+
+    // Returns a piece after the first one.
+    Value next_piece(const client::Backup& request, std::string_view what) {
+        const blocking::Reply next = client.call(request, blocking::Effect::reads);
+        if (next.error() == ErrorCode::bad_request)
+            throw Failure(Exit::not_executed,
+                          fmt::format("the node at {0} no longer has the {1}: it was restarted, or "
+                                      "the {1} was not read for too long",
+                                      short_form(endpoint), what),
+                          "try again");
+        return blocking::succeeded(next).body;
+    }
+
+    // The node closes the view later by itself, so a failure does not matter.
+    void close_view(std::uint64_t view) {
+        constexpr auto kWaitMax = std::chrono::seconds(1);
+        client.ask_each({endpoint}, client::Backup{.local = true, .view = view, .close = true},
+                        kWaitMax);
+    }
+
+    const bool local;  // No quorum has confirmed that the node is current.
+    const std::string endpoint;
+    blocking::Client client;
+    const Value status;
+    blocking::Client patient;  // It waits for the flush that precedes the first piece.
+};
+
+void each_live_key(const Value& piece, const std::function<void(const ViewedKey&)>& use) {
+    const auto use_if_live = [&](const ViewedKey& key) {
+        if (key.left_ms != 0U) use(key);
+    };
+    if (!each_view_record(piece[Field::records].text(), /*keys_only=*/false, use_if_live,
+                          [](const ViewedLease&) {}))
+        throw Failure(Exit::refused, "the node has sent keys that cannot be read",
+                      "use the raftbus command of the node's release");
+}
+
 }  // namespace
 
 const OptionSpec kBackupConsistency{
@@ -82,19 +132,12 @@ const OptionSpec kBackupConsistency{
 
 void fetch_backup(Session& session, const std::function<void(const node::BackupHead&)>& begin,
                   const std::function<void(std::string_view)>& add) {
-    blocking::Client& cluster = *session.client;
-    const std::optional<std::string> current = current_node(session);
-    const std::string endpoint = current ? *current : furthest_node(cluster);
-    blocking::Client node({endpoint}, cluster.timeout(), cluster.key());
-    const Value status = node.ask(client::Status{});
-    if (!current) expect_key_served(node);
-    client::Backup request{.local = !current};
-    blocking::Client patient(
-        {endpoint}, std::max(cluster.timeout(), node::backup_begin_timeout(status)), cluster.key());
-    Value piece = patient.ask(request, blocking::Effect::writes);
+    SourceNode source(session);
+    client::Backup request{.local = source.local};
+    Value piece = source.patient.ask(request, blocking::Effect::writes);
     request.backup = piece[Field::backup].number();
-    const node::BackupHead head = node::head_of(piece, status, !current);
-    if (head.local) warn_of_local(session.output, head, status);
+    const node::BackupHead head = node::head_of(piece, source.status, source.local);
+    if (head.local) warn_of_local(session.output, head, source.status);
     begin(head);
     Progress progress(session.output);
     for (std::uint64_t at = 0;;) {
@@ -104,15 +147,33 @@ void fetch_backup(Session& session, const std::function<void(const node::BackupH
         progress.bytes("reading", at, head.size);
         if (at >= head.size) return;
         request.offset = at;
-        const blocking::Reply next = node.call(request, blocking::Effect::reads);
-        if (next.error() == ErrorCode::bad_request)
-            throw Failure(Exit::not_executed,
-                          fmt::format("the node at {} no longer has the backup: it was restarted, "
-                                      "or the backup was not read for too long",
-                                      short_form(endpoint)),
-                          "try again");
-        piece = blocking::succeeded(next).body;
+        piece = source.next_piece(request, "backup");
     }
+}
+
+std::optional<std::uint64_t> fetch_keys(Session& session, std::string_view prefix,
+                                        const std::function<void(const ViewedKey&)>& use) {
+    SourceNode source(session);
+    if (source.status[Field::cluster_version].number() < kKnowsViews) return std::nullopt;
+    Value piece = source.patient.ask(
+        client::Backup{.local = source.local, .view_prefix = prefix, .with_ttl = true},
+        blocking::Effect::writes);
+    const node::BackupHead head = node::head_of(piece, source.status, source.local);
+    if (head.local) warn_of_local(session.output, head, source.status);
+    client::Backup request{.local = source.local, .view = piece[Field::view].number()};
+    try {
+        while (piece[Field::more].is_true()) {
+            each_live_key(piece, use);
+            request.offset = piece[Field::next].number();
+            piece = source.next_piece(request, "export");
+        }
+    } catch (...) {
+        source.close_view(request.view);
+        throw;
+    }
+    source.close_view(request.view);
+    each_live_key(piece, use);
+    return head.revision;
 }
 
 }  // namespace raftbus::cli

@@ -7,6 +7,7 @@
 
 #include "cli/verb.hpp"
 #include "node/backup/backup_file.hpp"
+#include "storage/kv/view/view_records.hpp"
 
 namespace raftbus::cli {
 
@@ -16,5 +17,10 @@ extern const OptionSpec kBackupConsistency;
 // before the call, unless the head is marked `local`; the user is warned then. Throws Failure.
 void fetch_backup(Session& session, const std::function<void(const node::BackupHead&)>& begin,
                   const std::function<void(std::string_view)>& add);
+
+// Calls `use` for each key with the prefix, in order, and returns their revision. The keys are as
+// current as those of a backup. Returns nullopt before any key if the cluster's version is too old.
+std::optional<std::uint64_t> fetch_keys(Session& session, std::string_view prefix,
+                                        const std::function<void(const ViewedKey&)>& use);
 
 }  // namespace raftbus::cli

@@ -10,6 +10,7 @@
 #include "cli/maintenance/checked_endpoints.hpp"
 #include "cli/maintenance/offline.hpp"
 #include "cli/verb.hpp"
+#include "clients/cpp/blocking/survey.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "etcd/member/damaged_member.hpp"
 #include "messages/protocol/field.hpp"
@@ -95,8 +96,11 @@ Exit check_health(Session& session) {
     std::string faults;
     std::size_t good = 0;
     bool refused = false;
-    for (const blocking::Answer& answer : client.ask_each(
-             checked_endpoints(client, session.options), client::Status{}, client.timeout())) {
+    std::vector<blocking::Answer> answers = client.ask_each(
+        checked_endpoints(client, session.options), client::Status{}, client.timeout());
+    std::string cluster;
+    blocking::exclude_strangers(answers, cluster);
+    for (const blocking::Answer& answer : answers) {
         const std::string fault = health_fault(answer, wanted == "ready");
         refused |= answer.unauthorized ||
                    (answer.reply && answer.reply->error() == ErrorCode::unauthorized);

@@ -26,8 +26,11 @@ std::vector<std::string> checked_endpoints(const blocking::Client& client,
         });
     if (current == 0 || current == std::ssize(listed)) return listed;
 
+    std::string mixture;
+    const std::vector<blocking::NodeView> views = blocking::survey(probe, patience, &mixture);
+    if (!mixture.empty()) return listed;
     std::vector<std::string> members;
-    for (const blocking::NodeView& view : blocking::survey(probe, patience)) {
+    for (const blocking::NodeView& view : views) {
         if (view.kind.empty()) continue;
         if (!view.status && (given != nullptr || !is_connectable(view.client))) return listed;
         members.push_back(view.client);

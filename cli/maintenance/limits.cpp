@@ -36,16 +36,29 @@ Exit list_quotas(Session& session) {
     return Exit::done;
 }
 
+// A limit that the options do not name stays as it is.
+client::SetQuota changed_quota(Session& session, const std::string& prefix) {
+    const Options& options = session.options;
+    const std::optional<std::uint64_t> keys = options.number("keys"),
+                                       bytes = options.bytes("bytes");
+    client::SetQuota changed{
+        .prefix = prefix, .keys_max = keys.value_or(0), .bytes_max = bytes.value_or(0)};
+    const Value reply = keys && bytes ? Value() : session.client->ask(client::ListQuotas{});
+    for (const Value& quota : reply[Field::quotas].list()) {
+        if (quota[Field::prefix].text() != prefix || quota[Field::backend].is_true()) continue;
+        changed.keys_max = keys.value_or(quota[Field::keys_max].number());
+        changed.bytes_max = bytes.value_or(quota[Field::bytes_max].number());
+    }
+    if (changed.keys_max == 0 && changed.bytes_max == 0)
+        refuse(*options.find(keys ? "keys" : "bytes"),
+               "means no limit, so the quota would limit nothing",
+               "give a limit of at least 1, or use raftbus quota remove PREFIX");
+    return changed;
+}
+
 Exit run_quota(Session& session) {
     const auto& words = session.options.words;
-    const std::uint64_t keys = session.options.number("keys").value_or(0),
-                        bytes = session.options.bytes("bytes").value_or(0);
-    const bool limits = keys || bytes;
-    if (!limits && words.size() == 2 && words[0] == "set")
-        for (const std::string name : {"keys", "bytes"})
-            if (const Setting* zero = session.options.find(name))
-                refuse(*zero, "means no limit, so the quota would limit nothing",
-                       "give a limit of at least 1, or use raftbus quota remove PREFIX");
+    const bool limits = session.options.given("keys") || session.options.given("bytes");
     if (!limits && (words.empty() || (words.size() == 1 && words[0] == "list")))
         return list_quotas(session);
     if (words.size() != 2 || words[0] != (limits ? "set" : "remove"))
@@ -53,8 +66,8 @@ Exit run_quota(Session& session) {
             Exit::refused,
             "quota expects list, set PREFIX with --keys or --bytes, or remove PREFIX",
             "for example: raftbus quota set app/ --bytes 1GiB; the prefix '' means all keys");
-    const Value reply =
-        write(session, client::SetQuota{.prefix = words[1], .keys_max = keys, .bytes_max = bytes});
+    const Value reply = write(
+        session, limits ? changed_quota(session, words[1]) : client::SetQuota{.prefix = words[1]});
     std::string line = fmt::format("OK revision {}", reply[Field::revision].number());
     if (limits)
         line += fmt::format(", holds {} keys and {}", reply[Field::keys].number(),
@@ -200,6 +213,41 @@ Exit run_config(Session& session) {
     return Exit::done;
 }
 
+constexpr Subcommand kQuotaActions[] = {
+    {.name = "list",
+     .summary = "list the quotas and their usage (the default)",
+     .only = "",
+     .examples = {{{"raftbus quota list", "show how full each quota is"}}}},
+    {.name = "set",
+     .synopsis = "PREFIX",
+     .summary = "create or change a quota",
+     .details = "A limit that is not given stays as it is.",
+     .only = "keys bytes",
+     .examples = {{{"raftbus quota set app/ --bytes 1GiB", "limit the size"},
+                   {"raftbus quota set app/ --keys 0", "lift only the limit on keys"}}}},
+    {.name = "remove",
+     .synopsis = "PREFIX",
+     .summary = "remove a quota",
+     .only = "",
+     .examples = {{{"raftbus quota remove app/", "lift both limits"}}}},
+};
+
+constexpr Subcommand kConfigActions[] = {
+    {.name = "list",
+     .summary = "list the settings (the default)",
+     .details = "Shows the options that can be changed, their effective value on each node, and "
+                "the source of that value.",
+     .examples = {{{"raftbus config list", "show the effective settings"}}}},
+    {.name = "set",
+     .synopsis = "OPTION VALUE",
+     .summary = "override a node option on all nodes",
+     .examples = {{{"raftbus config set history 1h", "keep one hour of history"}}}},
+    {.name = "unset",
+     .synopsis = "OPTION",
+     .summary = "revert each node to its local value",
+     .examples = {{{"raftbus config unset history", "let the options of the nodes decide again"}}}},
+};
+
 }  // namespace
 
 Verb quota_verb() {
@@ -212,10 +260,13 @@ Verb quota_verb() {
             "The size counts both keys and values. A write that would exceed a quota fails with "
             "QUOTA_EXCEEDED; a write that reduces usage is always allowed. Setting a new quota "
             "counts the existing keys, which blocks other requests until the count is complete.",
-        .options = {{.name = "keys", .value = "N", .help = "set: maximum number of keys"},
+        .subcommands = kQuotaActions,
+        .options = {{.name = "keys",
+                     .value = "N",
+                     .help = "set: maximum number of keys; 0 for no limit"},
                     {.name = "bytes",
                      .value = "SIZE",
-                     .help = "set: maximum total size of keys and values"}},
+                     .help = "set: maximum total size of keys and values; 0 for no limit"}},
         .examples = {{{"raftbus quota set app/ --keys 100000 --bytes 1GiB",
                        "limit one application"},
                       {"raftbus quota set '' --bytes 20GiB", "limit the whole store"},
@@ -230,10 +281,9 @@ Verb config_verb() {
             .synopsis = "[list|set|unset] [OPTION [VALUE]]",
             .summary = "show or change cluster-wide settings at run time",
             .details =
-                "set overrides a node option on all nodes. The setting is replicated, so it "
-                "survives restarts and applies to nodes that join later. unset reverts each node "
-                "to its local value. list (the default) shows the options that can be changed, "
-                "their effective value on each node, and the source of that value.",
+                "A setting is replicated, so it survives restarts and applies to nodes that join "
+                "later.",
+            .subcommands = kConfigActions,
             .examples = {{{"raftbus config", "show the effective settings"},
                           {"raftbus config set history 1h", "keep one hour of history"},
                           {"raftbus config unset value-bytes-max",

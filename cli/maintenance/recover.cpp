@@ -94,7 +94,8 @@ void tell_plan(const Output& output, const Inspection& found, const SoleSurvivor
         "  surviving nodes, and choose the one whose last entry has the highest term;\n"
         "  if the terms are equal, choose the longest log\n"
         "  new revisions are much higher than all earlier ones. Client sessions and watches end\n"
-        "  with an error that reports the recovery\n"
+        "  with an error that reports the recovery, and locks are lost. Running clients\n"
+        "  continue if this node is one of their endpoints\n"
         "  in a secured cluster, all users except admins are suspended until raftbus keys resume.\n"
         "  An admin whose revocation this node missed becomes an admin again\n"
         "Nothing was changed. Repeat the command with --yes to perform the recovery.\n",
@@ -151,8 +152,10 @@ Exit run_recover(Session& session) {
                 "done: node {} is the only voter. Start it, then add nodes with --join and IDs "
                 "that were never used.\n"
                 "Removed nodes: {}. Empty their data directories before you reuse them.\n"
-                "In a secured cluster, check raftbus keys list, and repeat any admin revocation "
-                "that this node missed.\n",
+                "In a secured cluster, check raftbus keys list, and repeat any revocation that "
+                "this "
+                "node missed. Then run raftbus keys resume --all, and add the nodes with raftbus "
+                "members invite.\n",
                 found.identity->node.value, removed_text(plan));
         } else {
             tell_plan(session.output, found, plan);

@@ -2,10 +2,19 @@
 #include "cli/maintenance/restore_writer.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
 
 #include "base/program/progress.hpp"
-#include "cli/data/requests.hpp"
+#include "cli/auth/actions.hpp"
+#include "cli/migrate/key_writes.hpp"
+#include "cli/runner.hpp"
 #include "clients/cpp/blocking/bulk.hpp"
+#include "messages/protocol/lock_keys.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -15,25 +24,31 @@ constexpr std::uint64_t kLeaseHoldMs = 24 * 3'600'000;
 
 class RestoreWriter {
 public:
-    RestoreWriter(Session& session, StateView& view, const RestorePlan& plan)
+    RestoreWriter(Session& session, StateView& view, const Approved& plan,
+                  const RestoreParts& parts)
         : session_(session),
           view_(view),
           plan_(plan),
-          bulk_(*session.client, session.options.number("window").value_or(256)) {}
+          parts_(parts),
+          window_(
+              std::clamp<std::uint64_t>(session.options.number("window").value_or(256), 1, 1'024)),
+          bulk_(*session.client, window_) {}
 
     // Quotas and settings come last: the source may have lowered them below what it held.
     Restored run() {
-        write_settings(plan_.limits_meanwhile);
+        write_settings(plan_->limits_meanwhile);
         // The backup's quotas replace those of the cluster, and only count until the end.
         // A quota that is new at the end would scan all its keys within one request's timeout.
-        for (const auto& [prefix, limits] : plan_.quotas)
+        for (const auto& [prefix, limits] : parts_.quotas)
             write_quota(prefix, {.bytes_max = kIndexEnd - 1});
+        find_owners();
         write_leases(true);
         write_keys();
+        session_.runner.note_change();
         count_keys();
-        for (const auto& [prefix, limits] : plan_.quotas) write_quota(prefix, limits);
+        for (const auto& [prefix, limits] : parts_.quotas) write_quota(prefix, limits);
         write_leases(false);
-        write_settings(plan_.settings);
+        write_settings(parts_.settings);
         return restored_;
     }
 
@@ -50,14 +65,33 @@ private:
             .prefix = prefix, .keys_max = limits.keys_max, .bytes_max = limits.bytes_max});
     }
 
+    void find_owners() {
+        std::set<std::string> missing;
+        for (const StateView::Lease& lease : parts_.leases)
+            if (!lease.owner.empty()) missing.insert(lease.owner);
+        if (missing.empty() || !session_.client->key()) return;
+        const Value keyring = keys::ask_keyring(session_);
+        std::uint64_t place = 0;
+        for (const Value& holder : keyring[Field::names].list()) {
+            const std::string name(holder[Field::name].text());
+            owners_[name] = ++place;
+            missing.erase(name);
+        }
+        if (missing.empty()) return;
+        session_.output.note(fmt::format(
+            "warning: the cluster does not know these owners of leases, so only admins can renew "
+            "their leases: {}",
+            fmt::join(missing, ", ")));
+    }
+
     void write_leases(bool hold) {
-        for (const StateView::Lease& lease : plan_.leases) {
+        for (const StateView::Lease& lease : parts_.leases) {
             client::GrantLease request{
                 .ttl_ms = lease.ttl_ms,
                 .lease = lease.id,
                 .left_ms =
                     hold ? std::min(lease.ttl_ms + kLeaseHoldMs, kIndexEnd - 1) : lease.left_ms};
-            if (const auto owner = plan_.owners.find(lease.owner); owner != plan_.owners.end())
+            if (const auto owner = owners_.find(lease.owner); owner != owners_.end())
                 request.owner = owner->second;
             bulk_.write(request);
         }
@@ -66,24 +100,67 @@ private:
 
     void write_keys() {
         Progress progress(session_.output);
-        restored_.expired =
-            each_key(view_, "", LargeValueAccess::read, [&](const StateView::Key& one) {
-                client::Set set{.key = one.key, .value = one.value};
-                if (one.lease && plan_.with_leases)
-                    set.lease = one.lease;
-                else if (one.ttl_ms != 0)
-                    set.ttl_ms = one.ttl_ms;
-                bulk_.write(set);
-                restored_.timed += one.ttl_ms > 0;
-                progress.count("restoring", ++restored_.written, plan_.keys, "keys");
-            });
+        const std::uint64_t all = plan_->creates.count + plan_->overwrites.count;
+        restored_.expired = each_key(view_, LargeValueAccess::read, [&](const StateView::Key& one) {
+            write_key(one);
+            progress.count("restoring", std::min(restored_.written, all), all, "keys");
+        });
+        send_batch();
         bulk_.finish();
     }
 
-    // Keys with a time to live may have expired since they were written.
+    // Two kinds of keys are written alone. A step of a transaction has no condition of its own, and
+    // contenders for a lock of etcd would all hold the lock if they shared a revision.
+    void write_key(const StateView::Key& one) {
+        KeyWrite write{.key = std::string(one.key), .value = std::string(one.value)};
+        if (one.lease && parts_.with_leases)
+            write.lease = one.lease;
+        else
+            write.ttl_ms = one.ttl_ms;
+        const bool is_timed = one.ttl_ms > 0;
+        // A client may choose its lease's ID, so the name of a leased key proves nothing.
+        const bool may_contend = one.lease || (is_timed && !client::lock_behind(one.key).empty());
+        const bool may_overwrite = plan_->may_overwrite(one.key);
+        if (may_overwrite && !may_contend) {
+            batch_.add(std::move(write));
+            timed_in_batch_ += is_timed;
+            if (batch_.full() || batch_.size() == window_) send_batch();
+            return;
+        }
+        send_batch();  // The plan has checked the quotas for writes in the order of the keys.
+        client::Set set = write.as_set();
+        if (!may_overwrite) set.condition.if_revision = 0;
+        send_keys(set, 1, is_timed);
+    }
+
+    void send_batch() {
+        if (batch_.empty()) return;
+        const KeyWrites steps = batch_.take();
+        send_keys(txn_of(steps), steps.size(), std::exchange(timed_in_batch_, 0));
+    }
+
+    void send_keys(NativeRequest request, std::uint64_t keys, std::uint64_t timed) {
+        bulk_.wait_until([&] { return keys_in_flight_ + keys <= window_; });
+        keys_in_flight_ += keys;
+        bulk_.write(std::move(request), [this, keys, timed](const Value& reply) {
+            keys_in_flight_ -= keys;
+            if (!reply[Field::ok].is_true()) return;
+            restored_.written += keys;
+            restored_.timed += timed;
+        });
+    }
+
+    // The first COUNT scans all keys, so its timeout grows with their number. Keys with a time to
+    // live may have expired since they were written.
     void count_keys() {
-        ScanItems scan(*session_.client, KeyRange::of_prefix(""), {.keys = {}, .keys_only = true});
-        for (; scan.item(); scan.next()) ++restored_.present;
+        constexpr std::chrono::microseconds kTimePerKey{100};
+        blocking::Client& cluster = *session_.client;
+        const auto estimate = static_cast<std::int64_t>(
+            std::max(restored_.written, cluster.ask(client::Status{})[Field::keys].number()));
+        blocking::Client patient(cluster, cluster.timeout() + estimate * kTimePerKey);
+        patient.set_outlasts_failover(cluster.outlasts_failover());
+        restored_.present =
+            patient.ask(client::Count{{.keys = client::Prefix{}}})[Field::count].number();
         if (restored_.present + restored_.timed >= restored_.written) return;
         throw Failure(Exit::refused,
                       fmt::format("{} keys were written, but the cluster holds {}",
@@ -93,23 +170,22 @@ private:
 
     Session& session_;
     StateView& view_;
-    const RestorePlan& plan_;
+    const Approved& plan_;
+    const RestoreParts& parts_;
+    std::map<std::string, std::uint64_t> owners_;  // The places in the cluster's keyring, by name.
+    const std::uint64_t window_;                   // The maximum of `keys_in_flight_`.
     blocking::BulkWriter bulk_;
+    KeyBatch batch_;
+    std::uint64_t timed_in_batch_ = 0;  // The keys of `batch_` with a time to live or a lease.
+    std::uint64_t keys_in_flight_ = 0;
     Restored restored_;
 };
 
 }  // namespace
 
-Restored write_restore(Session& session, StateView& view, const RestorePlan& plan) try {
-    return RestoreWriter(session, view, plan).run();
-} catch (const Failure& failure) {
-    // Only the last request was not executed.
-    if (failure.exit == Exit::not_executed)
-        throw Failure(Exit::unknown, fmt::format("the restore is incomplete: {}", failure.what()),
-                      "repeat the restore with --force");
-    throw Failure(
-        failure.exit, fmt::format("the restore is incomplete: {}", failure.what()),
-        failure.next + (failure.next.empty() ? "" : "; ") + "repeat the restore with --force");
+Restored write_restore(Session& session, StateView& view, const Approved& plan,
+                       const RestoreParts& parts) {
+    return RestoreWriter(session, view, plan, parts).run();
 }
 
 }  // namespace raftbus::cli::moving

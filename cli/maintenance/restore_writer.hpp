@@ -17,6 +17,7 @@ struct Restored {
 };
 
 // Throws Failure.
-Restored write_restore(Session& session, StateView& view, const RestorePlan& plan);
+Restored write_restore(Session& session, StateView& view, const Approved& plan,
+                       const RestoreParts& parts);
 
 }  // namespace raftbus::cli::moving

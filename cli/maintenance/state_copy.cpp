@@ -3,12 +3,15 @@
 
 #include <absl/time/time.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <ctime>
 #include <filesystem>
+#include <ranges>
 #include <set>
 #include <string>
 
+#include "base/os/clock.hpp"
 #include "base/program/input/file_kind.hpp"
 #include "base/program/progress.hpp"
 #include "base/types.hpp"
@@ -88,10 +91,32 @@ std::string temporary_parent(const Options& options) {
     return parent;
 }
 
+// `shown` is a local time, as if it were UTC. Returns two moments, the earlier first, if a change
+// of the time zone's offset has repeated or skipped that time.
+std::vector<WallTime> moments_of_local_time(absl::Time shown) {
+    // absl::LocalTimeZone() would take a rule such as TZ=CET-1 for UTC.
+    const auto offset_at = [](absl::Time moment) {
+        const std::time_t seconds = absl::ToTimeT(moment);
+        std::tm date{};
+        ::localtime_r(&seconds, &date);
+        return absl::Seconds(date.tm_gmtoff);
+    };
+    ::tzset();
+    std::set<WallTime> all, occurring;
+    for (const absl::Duration day : {-absl::Hours(24), absl::Hours(24)}) {
+        const absl::Time moment = shown - offset_at(shown + day);
+        all.emplace(absl::ToUnixMicros(moment));
+        if (moment + offset_at(moment) == shown) occurring.emplace(absl::ToUnixMicros(moment));
+    }
+    auto moments = std::ranges::to<std::vector>(occurring.empty() ? all : occurring);
+    if (moments.size() > 1 && moments.back() > wall_now()) moments.pop_back();
+    return moments;
+}
+
 // "2026-12-25 14:02:11.048", in local time or, with a Z or " UTC", in UTC; the T of ISO 8601 may
-// stand for the blank.
-std::optional<WallTime> moment_from(const Options& options, std::string_view name) {
-    if (!options.given(name)) return std::nullopt;
+// stand for the blank. Returns the moments that it can mean, or none without the option.
+std::vector<WallTime> moments_from(const Options& options, std::string_view name) {
+    if (!options.given(name)) return {};
     const std::string text = options.text(name);
     const std::string_view zone = text.ends_with(" UTC") ? " UTC" : text.ends_with('Z') ? "Z" : "";
     const std::string time = text.substr(0, text.size() - zone.size());
@@ -101,12 +126,19 @@ std::optional<WallTime> moment_from(const Options& options, std::string_view nam
         moment == absl::InfinitePast() || moment == absl::InfiniteFuture())
         refuse(options.find(name)->where, text, "is not a date and time",
                "write '2026-12-25 14:02:11' for local time, or 2026-12-25T14:02:11.048Z");
-    if (!zone.empty()) return WallTime(absl::ToUnixMicros(moment));
-    // absl::LocalTimeZone() would take a rule such as TZ=CET-1 for UTC.
-    std::tm date = absl::ToTM(moment, absl::UTCTimeZone());
-    date.tm_isdst = -1;
-    return WallTime(
-        absl::ToUnixMicros(moment + absl::Seconds(std::mktime(&date) - absl::ToTimeT(moment))));
+    if (zone.empty()) return moments_of_local_time(moment);
+    return {WallTime(absl::ToUnixMicros(moment))};
+}
+
+void refuse_ambiguous(const std::string& time, bool by_zone, const std::set<LogIndex>& revisions) {
+    if (revisions.size() < 2) return;
+    const auto numbers = std::views::transform(revisions, &LogIndex::value);
+    throw Failure(Exit::refused,
+                  fmt::format("the time {} is ambiguous, because {}", time,
+                              by_zone ? "summer time began or ended then"
+                                      : "the node's clock was corrected around then"),
+                  fmt::format("nothing was written; instead of --until, pass --at {}",
+                              fmt::join(numbers, " or --at ")));
 }
 
 }  // namespace
@@ -177,16 +209,23 @@ void StateCopy::open(Session& session, const std::string& what) {
 
 void StateCopy::open_view(const Options& options) {
     std::optional<std::uint64_t> at = options.number("at");
-    const auto until = moment_from(options, "until");
+    const std::vector<WallTime> until = moments_from(options, "until");
     const bool archive = options.given("archive");
-    if (at && until)
+    if (at && !until.empty())
         throw Failure(Exit::refused, "--at and --until cannot be used together",
                       "pass either a revision or a time");
-    if (until && !archive)
+    if (!until.empty() && !archive)
         throw Failure(Exit::refused, "--until needs --archive",
                       "only the archive of a node records when keys were changed");
-    if (until && *until < made())
+    if (!until.empty() && until.back() < made())
         throw Failure(Exit::refused, "the backup was made after that time", "use an older backup");
+    if (!until.empty() && until.front() < made())
+        throw Failure(
+            Exit::refused,
+            fmt::format("the local time {} is ambiguous, and the backup was made after its "
+                        "first meaning, {}",
+                        options.text("until"), auth::date_text(until.front())),
+            "nothing was written; write the time in UTC");
     if (!at && head_.at && !archive) at = head_.at;
     if (at > head_.revision && !archive)
         throw Failure(
@@ -194,7 +233,8 @@ void StateCopy::open_view(const Options& options) {
             fmt::format("the backup ends with revision {}, before {}", head_.revision, *at),
             "restore reaches later revisions with the --archive of a node");
     open_view_at(std::min(at.value_or(head_.revision), head_.revision));
-    if (archive && (!at || *at > head_.revision)) apply_archive(options.text("archive"), at, until);
+    if (archive && (!at || *at > head_.revision))
+        apply_archive(options.text("archive"), at, until, options.text("until"));
 }
 
 void StateCopy::open_view_at(std::uint64_t revision) {
@@ -222,7 +262,7 @@ void StateCopy::open_view_at(std::uint64_t revision) {
 }
 
 void StateCopy::apply_archive(const std::string& directory, std::optional<std::uint64_t> at,
-                              std::optional<WallTime> until) {
+                              const std::vector<WallTime>& until, const std::string& until_text) {
     const KvProgress& progress = stored_->progress();
     const auto configuration = decode_configuration(progress.configuration.body.view());
     ArchiveSpan span{configuration ? configuration->incarnation.id : 0,
@@ -230,13 +270,18 @@ void StateCopy::apply_archive(const std::string& directory, std::optional<std::u
                      progress.clock,
                      made(),
                      {},
-                     until};
+                     {}};
+    if (!until.empty()) {
+        refuse_ambiguous(until_text, until.size() > 1,
+                         revisions_of_moments(directory, span, until));
+        span.until = until.front();
+    }
     if (at) span.up_to = LogIndex(*at);
     const Result<ArchiveEnd> end = read_archive(directory, span, *view_);
     std::string fault;
     if (!end)
         fault = end.error().message + archive_copy_fault(directory);
-    else if (!at && !until)
+    else if (!at && until.empty())
         fault = unread_archive_file(directory, end->revision);
     if (!fault.empty())
         throw Failure(Exit::refused,
@@ -245,7 +290,7 @@ void StateCopy::apply_archive(const std::string& directory, std::optional<std::u
                       "name the last revision that you want with --at");
     revision_ = end->revision.value;
     warnings_.clear();  // the archive continues a local backup as well as any other
-    if ((!at && !until) || end->by_stop)
+    if ((!at && until.empty()) || end->by_stop)
         warnings_.push_back(fmt::format(
             "the archive ends with revision {} of {}; if the cluster continued without that node, "
             "restore from the archive of another one, into an empty cluster",

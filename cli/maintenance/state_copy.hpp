@@ -40,7 +40,7 @@ private:
     void open_view(const Options& options);
     void open_view_at(std::uint64_t revision);
     void apply_archive(const std::string& directory, std::optional<std::uint64_t> at,
-                       std::optional<WallTime> until);
+                       const std::vector<WallTime>& until, const std::string& until_text);
     WallTime made() const { return WallTime(static_cast<std::int64_t>(head_.made_ms * 1'000)); }
 
     std::unique_ptr<ScratchDirectory> scratch_;

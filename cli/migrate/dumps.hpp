@@ -22,6 +22,8 @@ std::uint64_t read_export(Input dump, Intake& intake);
 void read_etcd_dump(Input dump, Intake& intake);
 // Such a dump, a snapshot, or the database or data directory of a stopped etcd. "-" is stdin.
 void read_etcd(const std::string& path, Intake& intake, const Output& output);
+// `consul kv export`.
+void read_consul(Input dump, Intake& intake);
 // launch/zookeeper_dump.py.
 void read_zookeeper(Input dump, Intake& intake);
 // An RDB file. Takes the strings of one database, by default the first.

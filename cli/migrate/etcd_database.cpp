@@ -65,6 +65,7 @@ void take_database(etcd::takeover::EtcdDatabase& database, Intake& intake, Progr
         if (done < all) progress.bytes(step, done, all);
     };
     intake.note_revision(std::min(database.each_key(intake.directory(), take, show), kIndexEnd));
+    if (database.summary().auth.enabled) intake.note_protection();
     for (const etcd::database::UserRecord& user : database.summary().auth.users)
         intake.lose_other(user.name, "left out: a user of etcd");
     for (const etcd::database::RoleRecord& role : database.summary().auth.roles)

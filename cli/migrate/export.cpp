@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <cerrno>
-#include <filesystem>
-#include <fstream>
+#include <csignal>
+#include <optional>
 
 #include "base/program/files.hpp"
 #include "base/program/input/file_kind.hpp"
@@ -28,72 +28,101 @@ Value::Map fields_of_key(const StateView::Key& one) {
     return map;
 }
 
-// Returns the number of keys. The first and the last line are marked, so that an import notices an
-// export that was cut, although every line is a key.
-std::uint64_t write_lines(StateView& view, const std::string& prefix, const WriteText& write) {
-    constexpr std::size_t kPieceBytes = 64 << 10;
-    std::uint64_t keys = 0;
-    Value::Map newest;
-    std::string piece;
-    const auto read = view.each(prefix, [&](const StateView::Key& one) {
-        if (keys > 0) piece += to_json(std::move(newest)) + '\n';
-        if (piece.size() >= kPieceBytes) write(std::exchange(piece, {}));
-        newest = fields_of_key(one);
-        if (keys++ == 0) newest.emplace_back("first", true);
+// Writes keys as lines. The first and the last line are marked, so that an import notices an export
+// that was cut, although every line is a key. Invariant: the newest key is not written yet.
+class ExportLines {
+public:
+    explicit ExportLines(WriteText write) : write_(std::move(write)) {}
+
+    void add(const StateView::Key& one) {
+        constexpr std::size_t kPieceBytes = 64 << 10;
+        if (keys_ > 0) piece_ += to_json(std::move(newest_)) + '\n';
+        if (piece_.size() >= kPieceBytes) write_(std::exchange(piece_, {}));
+        newest_ = fields_of_key(one);
+        if (keys_++ == 0) newest_.emplace_back("first", true);
+    }
+    // Returns the number of keys.
+    std::uint64_t finish() {
+        if (keys_ == 0) return 0;
+        newest_.emplace_back("last", true);
+        write_(piece_ + to_json(std::move(newest_)) + '\n');
+        return keys_;
+    }
+
+private:
+    const WriteText write_;
+    std::uint64_t keys_ = 0;
+    Value::Map newest_;
+    std::string piece_;
+};
+
+// These two functions return the revision of the keys.
+std::uint64_t export_copy(const StateCopy& copy, const std::string& prefix, ExportLines& lines) {
+    const auto read = copy.view().each(prefix, [&](const StateView::Key& one) {
+        lines.add(one);
         return true;
     });
     if (!read) throw Failure(Exit::refused, read.error().message, "try again");
-    if (keys == 0) return 0;
-    newest.emplace_back("last", true);
-    write(piece + to_json(std::move(newest)) + '\n');
-    return keys;
+    return copy.revision();
 }
 
-// A pipe or a device cannot be replaced, and holds nothing that could be lost.
-bool is_stream(const std::string& path) {
-    std::error_code error;
-    return path == "-" || std::filesystem::is_other(std::filesystem::status(path, error)) ||
-           path.starts_with("/dev/std") || path.starts_with("/dev/fd/");
-}
-
-std::uint64_t export_to_stream(Session& session, StateView& view, const std::string& path) {
-    std::ofstream file = path == "-" ? std::ofstream() : private_file(path);
-    std::ostream& out = path == "-" ? session.output.out : file;
-    return write_lines(view, session.options.text("prefix"), [&](std::string_view text) {
-        errno = 0;
-        if (!(out << text << std::flush))
-            throw Failure(Exit::refused,
-                          with_reason("cannot write " + (path == "-" ? "the output" : path)));
+std::uint64_t export_keys(Session& session, ExportLines& lines) {
+    const std::string prefix = session.options.text("prefix");
+    if (session.options.given("backup")) {
+        const StateCopy copy = StateCopy::unpacked(session, session.options.text("backup"));
+        if (copy.head().local) session.output.note("warning: " + node::local_warning(copy.head()));
+        return export_copy(copy, prefix, lines);
+    }
+    const auto revision = fetch_keys(session, prefix, [&](const ViewedKey& key) {
+        lines.add({key.key, key.value, key.revision, key.left_ms.value_or(0)});
     });
+    // A node of the previous release can send only a whole backup.
+    return revision ? *revision : export_copy(StateCopy::fetched(session), prefix, lines);
 }
 
-std::uint64_t export_to_file(Session& session, StateView& view, const std::string& path) {
-    WholeFile file(path);
-    const std::uint64_t keys =
-        write_lines(view, session.options.text("prefix"), [&](std::string_view text) {
-            throw_if_interrupted();
-            file.add(text);
-        });
-    file.finish();
-    return keys;
+struct ClosedPipe : Failure {
+    using Failure::Failure;
+};
+
+void write_to_stdout(const Output& output, std::string_view text) {
+    errno = 0;
+    if (output.out << text << std::flush) return;
+    if (errno == EPIPE) throw ClosedPipe(Exit::refused, with_reason("cannot write the output"));
+    throw Failure(Exit::refused, with_reason("cannot write the output"));
+}
+
+// A closed pipe ends the process as usual, but only after the node's view has been closed.
+std::uint64_t export_until_pipe_closes(Session& session, ExportLines& lines) {
+    survive_closed_pipes(true);
+    try {
+        const std::uint64_t revision = export_keys(session, lines);
+        survive_closed_pipes(false);
+        return revision;
+    } catch (const ClosedPipe&) {
+        survive_closed_pipes(false);
+        std::raise(SIGPIPE);
+        throw;
+    }
 }
 
 Exit run_export(Session& session) {
     const std::string path = session.options.word(0, "-");
-    const bool streams = is_stream(path);
-    if (!streams) {
+    if (!is_stream(path)) {
         refuse_overwriting(
             path, [](const FileKind& kind, std::string_view) { return kind.store == "raftbus"; });
         refuse_replacing(path, session.options.on("force"));
     }
-    const StateCopy copy = session.options.given("backup")
-                               ? StateCopy::unpacked(session, session.options.text("backup"))
-                               : StateCopy::fetched(session);
-    if (session.options.given("backup") && copy.head().local)
-        session.output.note("warning: " + node::local_warning(copy.head()));
-    const std::uint64_t keys = streams ? export_to_stream(session, copy.view(), path)
-                                       : export_to_file(session, copy.view(), path);
-    session.output.note(fmt::format("exported {} keys as of revision {}", keys, copy.revision()));
+    std::optional<WholeFile> file;
+    if (path != "-") file.emplace(path, session.options.on("force"));
+    ExportLines lines([&](std::string_view text) {
+        if (!file) return write_to_stdout(session.output, text);
+        throw_if_interrupted();
+        file->add(text);
+    });
+    const std::uint64_t revision = export_until_pipe_closes(session, lines);
+    const std::uint64_t keys = lines.finish();
+    if (file) file->finish();
+    session.output.note(fmt::format("exported {} keys as of revision {}", keys, revision));
     return Exit::done;
 }
 

@@ -15,12 +15,12 @@
 #include "base/program/interrupt.hpp"
 #include "base/program/json.hpp"
 #include "base/program/progress.hpp"
+#include "cli/migrate/notes.hpp"
+#include "messages/protocol/lock_keys.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
-
-constexpr std::size_t kExamplesMax = 3;
 
 struct SpoolHead {
     std::uint64_t key_bytes, value_bytes, ttl_ms, expires_at_ms;
@@ -45,7 +45,6 @@ std::optional<std::uint64_t> ttl_now_ms(const Pair& pair) {
 Intake::Intake(const Options& options)
     : prefix_(options.text("prefix")),
       directory_(options.text("tmp", environment_variable("TMPDIR").value_or("/tmp"))),
-      report_path_(options.text("report")),
       key_bytes_max_(options.bytes("key-bytes-max").value_or(4 << 10)),
       value_bytes_max_(options.bytes("value-bytes-max").value_or(1 << 20)) {
     if (const auto ttl = options.duration("ephemeral-ttl", std::chrono::seconds(1)))
@@ -55,7 +54,7 @@ Intake::Intake(const Options& options)
     if (file >= 0) spool_.reset(::fdopen(file, "w+b"));
     if (!spool_) throw_no_room();
     ::unlink(path.c_str());
-    if (!report_path_.empty()) report_ = private_file(report_path_);
+    if (!options.text("report").empty()) report_.emplace(options.text("report"), /*replaces=*/true);
 }
 
 std::string Intake::obstacle(const Pair& pair) const {
@@ -75,8 +74,14 @@ void Intake::take(const Pair& pair) {
     if (!pair.key.starts_with(prefix_)) return;
     if (const std::string why = obstacle(pair); !why.empty())
         return skip(pair.key, "left out: " + why);
-    // An expired key is kept all the same: the name of the input must not depend on the time.
+    // These keys are kept all the same: the input's name must not depend on the time or the
+    // release.
     if (!ttl_now_ms(pair)) lose(pair.key, "left out: the key has expired");
+    if (is_progress_record(pair.key))
+        lose(pair.key, "left out: a progress record of a mirror or an import");
+    has_locks_ = has_locks_ || pair.key.starts_with(client::kLockPrefix);
+    is_sorted_ = is_sorted_ && last_key_ < pair.key;
+    if (is_sorted_) last_key_ = pair.key;
     if (looks_like_sequence_key(pair.key)) note_revision(kIncarnationGap);
     const SpoolHead head{pair.key.size(), pair.value.size(), pair.ttl_ms, pair.expires_at_ms};
     put({reinterpret_cast<const char*>(&head), sizeof head});
@@ -105,38 +110,48 @@ void Intake::skip(std::string_view key, std::string_view reason) {
 
 void Intake::lose_other(std::string_view name, std::string_view reason) {
     throw_if_interrupted("interrupted: nothing was written");
-    auto loss = std::ranges::find(losses_, reason, &Loss::reason);
-    if (loss == losses_.end()) loss = losses_.insert(loss, Loss{std::string(reason)});
-    if (++loss->count <= kExamplesMax) loss->examples.emplace_back(name);
-    if (report_.is_open())
-        report_ << to_json(Value::Map{{"key", Blob{std::string(name)}}, {"reason", reason}})
-                << '\n';
+    auto loss = std::ranges::find(losses_, reason, &Tally::what);
+    if (loss == losses_.end()) loss = losses_.insert(loss, Tally{std::string(reason)});
+    loss->add(name);
+    if (report_)
+        report_->add(to_json(Value::Map{{"key", Blob{std::string(name)}}, {"reason", reason}}) +
+                     '\n');
 }
 
-void Intake::close() {
+void Intake::close(Plan& plan) {
     if (std::fflush(spool_.get()) != 0) throw_no_room();
-    std::rewind(spool_.get());
-    if (report_.is_open() && !report_.flush())
-        throw Failure(Exit::refused, with_reason("cannot write " + report_path_));
+    if (report_) report_->finish();
+    plan.losses = losses_;
+    for (const std::string& doubt : doubts_)
+        plan.findings.push_back({&Policy::incomplete_source, doubt,
+                                 "to import this input as it is, add --accept-loss"});
+    if (skipped_ == 0) return;
+    std::string text =
+        fmt::format("the import would skip {} key{}:", skipped_, skipped_ == 1 ? "" : "s");
+    for (const Tally& loss : losses_) text += loss.line();
+    plan.findings.push_back(
+        {&Policy::skipped_keys, text, "to import the other keys, add --accept-loss"});
 }
 
-bool Intake::next(Pair& pair) {
-    if (read_back_ == keys_) return false;
+void Intake::each(const std::function<void(Pair&, std::uint64_t)>& visit) {
     const auto get = [&](void* into, std::size_t size) {
         if (std::fread(into, 1, size, spool_.get()) != size)
             throw Failure(Exit::refused, with_reason("cannot read a file in " + directory_),
                           "repeat the command, with another directory as --tmp");
     };
-    SpoolHead head{};
-    get(&head, sizeof head);
-    pair.key.resize(head.key_bytes);
-    pair.value.resize(head.value_bytes);
-    get(pair.key.data(), pair.key.size());
-    get(pair.value.data(), pair.value.size());
-    pair.ttl_ms = head.ttl_ms;
-    pair.expires_at_ms = head.expires_at_ms;
-    ++read_back_;
-    return true;
+    std::rewind(spool_.get());
+    Pair pair;
+    for (std::uint64_t position = 1; position <= keys_; ++position) {
+        SpoolHead head{};
+        get(&head, sizeof head);
+        pair.key.resize(head.key_bytes);
+        pair.value.resize(head.value_bytes);
+        get(pair.key.data(), pair.key.size());
+        get(pair.value.data(), pair.value.size());
+        pair.ttl_ms = head.ttl_ms;
+        pair.expires_at_ms = head.expires_at_ms;
+        if (!is_progress_record(pair.key)) visit(pair, position);
+    }
 }
 
 std::string Intake::name() const {

@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <set>
@@ -18,6 +17,8 @@
 #include <vector>
 
 #include "base/program/options.hpp"
+#include "base/program/whole_file.hpp"
+#include "cli/migrate/plan.hpp"
 
 namespace raftbus::cli::moving {
 
@@ -31,13 +32,6 @@ struct Pair {
 
 // The time to live that the pair gets if it is written now. 0: none; nullopt: it has expired.
 std::optional<std::uint64_t> ttl_now_ms(const Pair& pair);
-
-// All keys that were left out, or changed, for one reason.
-struct Loss {
-    std::string reason;
-    std::uint64_t count = 0;
-    std::vector<std::string> examples;
-};
 
 class Intake {
 public:
@@ -61,12 +55,16 @@ public:
     // Notes that the input as a whole seems to lack data.
     void doubt(std::string text) { doubts_.insert(std::move(text)); }
 
+    // Notes that only some clients could read the keys.
+    void note_protection() { is_protected_ = true; }
     // Notes that the old store has reached this revision.
     void note_revision(std::uint64_t revision) { revision_ = std::max(revision_, revision); }
 
-    // Ends the taking. next() then returns the pairs in their order, and false after the last.
-    void close();
-    bool next(Pair& pair);
+    // Ends the taking, and adds the doubts and the losses to the plan.
+    void close(Plan& plan);
+    // Visits the pairs in their order, each with its position from 1. The visitor may move the
+    // pair.
+    void each(const std::function<void(Pair&, std::uint64_t)>& visit);
 
     // The directory for temporary files.
     const std::string& directory() const { return directory_; }
@@ -77,9 +75,10 @@ public:
     std::uint64_t value_bytes_max() const { return value_bytes_max_; }
     // Equal for equal pairs in the same order.
     std::string name() const;
-    const std::vector<Loss>& losses() const { return losses_; }
-    const std::set<std::string>& doubts() const { return doubts_; }
-    std::uint64_t skipped() const { return skipped_; }
+    bool is_protected() const { return is_protected_; }
+    bool has_locks() const { return has_locks_; }
+    // Returns true if each key is greater than the one before it.
+    bool is_sorted() const { return is_sorted_; }
 
 private:
     struct Close {
@@ -90,18 +89,18 @@ private:
 
     const std::string prefix_;
     const std::string directory_;
-    const std::string report_path_;
     const std::uint64_t key_bytes_max_;
     const std::uint64_t value_bytes_max_;
     std::uint64_t ephemeral_ttl_ms_ = 0;  // 0: such keys are left out
     std::unique_ptr<std::FILE, Close> spool_;
-    std::ofstream report_;
+    std::optional<WholeFile> report_;
     std::uint64_t revision_ = 0;
     std::uint64_t keys_ = 0;
     std::uint64_t bytes_ = 0;
-    std::uint64_t read_back_ = 0;  // keys
+    std::string last_key_;
+    bool is_sorted_ = true, is_protected_ = false, has_locks_ = false;
     std::uint32_t checksum_ = 0;
-    std::vector<Loss> losses_;
+    std::vector<Tally> losses_;
     std::set<std::string> doubts_;
     std::uint64_t skipped_ = 0;  // The number of keys that skip() has noted.
 };

@@ -4,12 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <span>
 
 #include "base/program/display.hpp"
 #include "base/program/failure.hpp"
 #include "base/program/input/file_kind.hpp"
 #include "base/program/input/json_fields.hpp"
 #include "base/program/input/json_reader.hpp"
+#include "base/program/input/json_tokens.hpp"
 #include "base/program/json.hpp"
 #include "cli/migrate/dumps.hpp"
 #include "messages/raft/membership.hpp"
@@ -58,6 +60,24 @@ const Value::Map& fields_of_record(const Value& record, const JsonReader& reader
     return *fields;
 }
 
+// Returns the record with each field under the one of these names that it spells.
+Value with_known_fields(const Value& record, std::span<const std::string_view> names,
+                        const JsonReader& reader) {
+    Value::Map given;
+    for (const auto& [spelling, field] : fields_of_record(record, reader)) {
+        const auto name = std::ranges::find_if(names, [&given = spelling](std::string_view one) {
+            return is_spelling_of(given, one);
+        });
+        if (name == names.end())
+            reader.fail(fmt::format("unknown field {}; valid fields are {}",
+                                    in_quotes(spelling.substr(0, 64)), fmt::join(names, ", ")));
+        if (std::ranges::contains(given, *name, &Value::Map::value_type::first))
+            reader.fail(fmt::format("the field '{}' occurs twice", *name));
+        given.emplace_back(*name, field);
+    }
+    return given;
+}
+
 // Passes the next object to `take`, or each item if an array follows.
 void read_records(JsonReader& reader, const std::function<void(const Value&)>& take) {
     const Value value = reader.read({.field = {}, .take = take});
@@ -70,57 +90,54 @@ constexpr JsonFormat kExportFormat{
     "raftbus", "an export",
     R"(a line has the form {"key": …, "value": …}; --from reads dumps of other stores)"};
 
-// Takes the usual object off the start of `line`: key, value and perhaps revision, in ASCII without
-// escapes. nullopt for any other. With the JSON parser alone, reading took two thirds of an
-// import's processor time.
-std::optional<Pair> usual_pair(std::string_view& line) {
-    const auto skip = [&](std::string_view word) {
-        if (line.starts_with(' ')) line.remove_prefix(1);
-        const bool there = line.starts_with(word);
-        if (there) line.remove_prefix(word.size());
-        return there;
-    };
-    const auto run_of = [&](auto belongs) {
-        const std::string_view run(line.begin(), std::ranges::find_if_not(line, belongs));
-        line.remove_prefix(run.size());
-        return run;
-    };
-    const auto text = [&](std::string& into) {
-        if (!skip("\"")) return false;
-        into =
-            run_of([](unsigned char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; });
-        return skip("\"");
-    };
-    Pair pair;
-    if (!skip(R"({"key":)") || !text(pair.key) || !skip(",") || !skip(R"("value":)") ||
-        !text(pair.value))
-        return std::nullopt;
-    if (skip(",")) {
-        if (!skip(R"("revision":)") || !skip("")) return std::nullopt;
-        const auto revision = number_from(run_of([](char c) { return c >= '0' && c <= '9'; }));
-        if (!revision) return std::nullopt;
-        pair.revision = *revision;
+// Takes an object with the fields that export writes for most keys. Returns nullopt for any other.
+std::optional<Pair> usual_pair(JsonTokens& line) {
+    if (!line.take(R"({"key":)")) return std::nullopt;
+    std::optional<std::string> key = line.take_bytes();
+    if (!key || !line.take(",") || !line.take(R"("value":)")) return std::nullopt;
+    std::optional<std::string> value = line.take_bytes();
+    if (!value) return std::nullopt;
+    std::optional<std::uint64_t> revision, ttl_ms;
+    while (line.take(",")) {
+        if (!revision && line.take(R"("revision":)")) {
+            revision = line.take_number();
+            if (!revision) return std::nullopt;
+        } else if (!ttl_ms && line.take(R"("ttl_ms":)")) {
+            ttl_ms = line.take_number().value_or(0);
+            if (*ttl_ms == 0 || *ttl_ms >= kIndexEnd) return std::nullopt;
+        } else {
+            return std::nullopt;
+        }
     }
-    if (!skip("}")) return std::nullopt;
-    return pair;
+    if (!line.take("}")) return std::nullopt;
+    return Pair{.key = std::move(*key),
+                .value = std::move(*value),
+                .ttl_ms = ttl_ms.value_or(0),
+                .revision = revision.value_or(0)};
+}
+
+// Parses the next line in memory, which is many times faster than `reader`. Consumes nothing unless
+// the line is a usual one.
+std::optional<Pair> read_usual_line(JsonReader& reader, Input& text) {
+    constexpr std::size_t kLookaheadMin = 64 << 10, kLookaheadMax = 4 << 20;
+    for (std::size_t lookahead = kLookaheadMin; lookahead <= kLookaheadMax; lookahead *= 8) {
+        const std::string_view ahead = text.peek(lookahead);
+        JsonTokens line(ahead);
+        if (std::optional<Pair> pair = usual_pair(line)) {
+            reader.skip(ahead.size() - line.rest().size());
+            return pair;
+        }
+        if (!line.may_be_cut()) break;
+    }
+    return std::nullopt;
 }
 
 // `unfinished` is the number of first lines of exports, less the number of last lines.
 Pair exported_pair(const Value& record, const JsonReader& reader, std::int64_t& unfinished) {
     constexpr std::string_view kNames[] = {"key", "value", "ttl_ms", "revision", "first", "last"};
-    Value::Map given;
-    for (const auto& [spelling, field] : fields_of_record(record, reader)) {
-        const std::string_view* name = std::ranges::find_if(
-            kNames,
-            [&given = spelling](std::string_view one) { return is_spelling_of(given, one); });
-        if (name == std::end(kNames))
-            reader.fail(fmt::format("unknown field {}; valid fields are {}",
-                                    in_quotes(spelling.substr(0, 64)), fmt::join(kNames, ", ")));
-        if (std::ranges::contains(given, *name, &Value::Map::value_type::first))
-            reader.fail(fmt::format("the field '{}' occurs twice", *name));
-        given.emplace_back(*name, field);
-    }
-    const Value line(std::move(given));
+    if (!record["flags"].empty())
+        reader.fail("unknown field \"flags\"; an export of Consul needs --from consul");
+    const Value line = with_known_fields(record, kNames, reader);
     const auto bytes = [&](std::string_view name) {
         if (line[name].empty()) reader.fail(fmt::format("the field '{}' is missing", name));
         std::optional<std::string> text = json_bytes(line[name]);
@@ -189,6 +206,39 @@ void read_etcd_reply(JsonReader& reader, Intake& intake) {
         intake.doubt("all values in the dump are empty; was it made with --keys-only?");
 }
 
+// ---- Consul
+
+constexpr JsonFormat kConsulFormat{"consul", "an export of Consul",
+                                   "make the file with consul kv export, which encodes each value "
+                                   "in base64"};
+
+// Like Consul, this requires the padding, without which many plain words would pass as base64.
+std::string consul_value(const Value& field, const JsonReader& reader) {
+    if (field.empty()) return {};
+    const auto* encoded = std::get_if<std::string>(&field.data);
+    const auto is_digit = [](char c) { return c > ' '; };
+    if (std::string bytes; encoded && std::ranges::count_if(*encoded, is_digit) % 4 == 0 &&
+                           absl::Base64Unescape(*encoded, &bytes))
+        return bytes;
+    reader.fail(fmt::format("a value is not base64: {}", shortened(to_json(field), 40)));
+}
+
+void take_consul_entry(const Value& record, const JsonReader& reader, Intake& intake) {
+    constexpr std::string_view kNames[] = {"key", "flags", "value", "namespace", "partition"};
+    // Consul's client library marks the keys of its locks and semaphores with these flags.
+    constexpr std::uint64_t kLockFlags[] = {0x2ddccbc058a50c18, 0xe0f69a2baa414de0};
+    const Value entry = with_known_fields(record, kNames, reader);
+    if (entry["key"].text().empty()) reader.fail("the field 'key' is missing, or is not a string");
+    Pair pair{std::string(entry["key"].text()), consul_value(entry["value"], reader)};
+    const std::optional<std::uint64_t> flags =
+        entry["flags"].empty() ? 0 : json_unsigned(entry["flags"]);
+    if (!flags) reader.fail("the field 'flags' is not a whole number");
+    if (std::ranges::contains(kLockFlags, *flags))
+        return intake.take_ephemeral(std::move(pair), "the key is a lock");
+    if (*flags != 0) intake.lose(pair.key, "its flags are not carried over");
+    intake.take(pair);
+}
+
 // ---- ZooKeeper
 
 constexpr JsonFormat kZookeeperFormat{
@@ -237,15 +287,9 @@ std::uint64_t read_export(Input dump, Intake& intake) {
             intake.note_revision(std::min(pair.revision, kIndexEnd));
             ++records;
         };
-        const std::string_view ahead = text.peek(64 << 10);
-        std::string_view rest = ahead;
-        const std::optional<Pair> usual = usual_pair(rest);
-        if (!usual)
-            return read_records(reader, [&](const Value& record) {
-                take(exported_pair(record, reader, unfinished));
-            });
-        take(*usual);
-        reader.skip(ahead.size() - rest.size());
+        if (const std::optional<Pair> usual = read_usual_line(reader, text)) return take(*usual);
+        read_records(reader,
+                     [&](const Value& record) { take(exported_pair(record, reader, unfinished)); });
     });
     if (records == 0)
         throw Failure(Exit::refused, name + " has no keys",
@@ -267,6 +311,20 @@ void read_etcd_dump(Input dump, Intake& intake) {
     if (!found)
         throw Failure(Exit::refused, name + " is empty",
                       fmt::format("nothing was written; {}", kEtcdFormat.advice));
+}
+
+void read_consul(Input dump, Intake& intake) {
+    const std::string name = dump.name();
+    bool found = false;
+    each_json_value(std::move(dump), kConsulFormat, intake, [&](JsonReader& reader, Input&) {
+        read_records(reader, [&](const Value& record) {
+            take_consul_entry(record, reader, intake);
+            found = true;
+        });
+    });
+    if (!found)
+        throw Failure(Exit::refused, name + " has no keys",
+                      "nothing was written; check that the export has succeeded");
 }
 
 void read_zookeeper(Input dump, Intake& intake) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/migrate/intake.hpp"
+#include "cli/migrate/key_writes.hpp"
 #include "cli/migrate/notes.hpp"
 #include "clients/cpp/blocking/bulk.hpp"
 
@@ -23,11 +24,17 @@ public:
     // throws Failure.
     Lanes(blocking::Client& client, const Intake& intake, std::uint64_t window);
 
+    // Only reads the notes under this prefix, which count with `resume`. Returns the number of
+    // notes that the import will create.
+    std::uint64_t read_notes(const std::string& prefix, bool resume);
+    // Returns true if an earlier import has written the pair at this position of the input.
+    bool has_written(std::string_view key, std::uint64_t position) const;
+    bool resumes() const;
     // Keeps notes under this prefix, if the input needs more than one transaction. With `resume`,
-    // the notes that are there already count. Returns whether there are any.
-    bool keep_notes(const std::string& prefix, bool resume);
-    // Takes the next pair of the input.
-    void write(Pair pair);
+    // the notes that are there already count.
+    void keep_notes(const std::string& prefix, bool resume);
+    // Takes a pair of the input, in the order of their positions.
+    void write(Pair pair, std::uint64_t position);
     // Waits until all are written, and deletes the notes.
     void finish();
 
@@ -37,11 +44,12 @@ public:
 private:
     struct Lane {
         std::uint64_t noted = 0;  // an earlier import wrote this lane's pairs up to this number
-        std::uint64_t last = 0;   // the number of the last pair in `steps`
-        KeyWrites steps;
-        std::size_t bytes = 0;
+        std::uint64_t last = 0;   // the number of the last pair in `batch`
+        KeyBatch batch;
         bool in_flight = false;
     };
+    Notes notes_under(const std::string& prefix) const;
+    std::size_t lane_of(std::string_view key) const;
     void send(std::size_t number);
 
     blocking::Client& client_;
@@ -49,7 +57,6 @@ private:
     blocking::BulkWriter writer_;
     std::optional<Notes> notes_;
     std::vector<Lane> lanes_;
-    std::uint64_t pairs_ = 0;
     std::uint64_t written_ = 0;
     std::uint64_t written_before_ = 0;
 };

@@ -7,13 +7,8 @@
 #include <ranges>
 #include <utility>
 
-#include "base/crc32c.hpp"
+#include "base/check.hpp"
 #include "base/program/display.hpp"
-#include "base/program/ids.hpp"
-#include "base/program/json.hpp"
-#include "clients/cpp/blocking/bulk.hpp"
-#include "clients/cpp/blocking/cluster_facts.hpp"
-#include "clients/cpp/core/endpoints.hpp"
 #include "messages/protocol/field.hpp"
 
 namespace raftbus::cli::moving {
@@ -21,7 +16,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::string_view kPlaceNote = "place";
 constexpr std::size_t kMirrorBytes = 4 << 20;  // no more changes are gathered beyond this
 // This limits the keys and values in one transaction. A single change always fits into a request.
 constexpr std::size_t kMirrorBytesMax = blocking::kMessageBytesMax - (1 << 20);
@@ -29,22 +23,12 @@ constexpr std::size_t kWideStepsMax = 1'022;  // where a transaction may have 1,
 constexpr std::uint64_t kMirrorProgressMs = 100;
 constexpr auto kSaveEvery = 10s;
 
-// Throws a refusal as a Failure that names the node: there are two clusters.
-blocking::Reply answer_of(blocking::Client& cluster, NativeRequest request,
-                          blocking::Effect effect = blocking::Effect::reads) {
-    blocking::Reply reply = cluster.call(std::move(request), effect);
-    try {
-        blocking::succeeded(reply);
-    } catch (const Failure& refusal) {
-        throw Failure(refusal.exit,
-                      fmt::format("{}: {}", short_form(reply.endpoint), refusal.what()),
-                      refusal.next);
-    }
-    return reply;
-}
-
 struct KeyPage {
-    std::map<std::string, std::string> pairs;
+    struct Item {
+        std::string value;
+        std::uint64_t revision = 0;
+    };
+    std::map<std::string, Item> pairs;
     std::optional<std::string> rest;  // where the next page begins
 };
 
@@ -55,9 +39,14 @@ KeyPage page_of(blocking::Client& cluster, const KeyRange& keys, const std::stri
     const blocking::Reply reply = answer_of(cluster, client::Scan{.keys = range.span()});
     KeyPage page;
     for (const Value& item : reply.body[Field::items].list())
-        page.pairs.emplace_hint(page.pairs.end(), item[0].text(), item[1].text());
+        page.pairs.emplace_hint(page.pairs.end(), item[0].text(),
+                                KeyPage::Item{std::string(item[1].text()), item[2].number()});
     if (reply.body[Field::more].is_true()) page.rest = page.pairs.rbegin()->first + '\0';
     return page;
+}
+
+bool is_permanent(const Lifetime& lifetime) {
+    return lifetime.revision != 0 && lifetime.ttl_ms == 0;
 }
 
 std::size_t change_bytes(const Value& change) {
@@ -66,38 +55,73 @@ std::size_t change_bytes(const Value& change) {
 
 }  // namespace
 
-// The client asks the node that answered last. If it has to ask another one, that may lag behind.
-SourceState state_of(blocking::Client& cluster, const std::string& prefix) {
-    const blocking::Reply read = answer_of(cluster, client::Get{prefix.empty() ? "." : prefix});
-    const blocking::Reply status = answer_of(cluster, client::Status{});
-    if (status.endpoint != read.endpoint)
-        throw Failure(Exit::not_executed, "a node has stopped answering", "try again");
-    return {std::string(status.body[Field::cluster].text()),
-            status.body[Field::incarnation].number(), status.body[Field::applied].number(),
-            std::string(status.body[Field::cluster_name].text()),
-            status.body[Field::epoch].number()};
+Mirror::Mirror(const MirrorEnds& ends)
+    : ends_(ends),
+      notes_(ends.target, ends.own_notes()),
+      floor_(ends.target, ends.tell),
+      source_lifetimes_(ends.source),
+      target_lifetimes_(ends.target),
+      keys_(KeyRange::of_prefix(ends.prefix)),
+      refresh_from_(ends.prefix) {}
+
+void Mirror::begin(const MirrorStart& start, const Approved& /*approval*/) {
+    const SourceState& source = start.source;
+    source_epoch_ = source.epoch;
+    keep_above(source.revision);
+    const bool was_empty = !ends_.keep_revisions && floor_.compact_past_of(source.revision);
+    source_stop_ = ChangeRoute::stop_of(source.cluster, source.incarnation);
+    target_stop_ = ChangeRoute::stop_of(start.target.cluster, start.target.incarnation);
+    // An earlier mirror may have advanced since the plan was made.
+    const std::optional<MirrorPlace> noted = claim_place();
+    if (start.resumes && (!noted || !source.is_source_of(*noted) || noted->foreign))
+        throw Failure(Exit::not_executed,
+                      "the mirror's progress records in the target were changed");
+    // Another client may have written while the plan was made.
+    const std::uint64_t checked =
+        start.replaces || was_empty ? notes_.revision() : start.target.revision;
+    awaited_ = std::min(awaited_, notes_.revision());  // The target may have been rolled back.
+    if (!target_feed_)
+        target_feed_.emplace(ends_.target,
+                             blocking::WatchTarget{.key = ends_.prefix,
+                                                   .prefix = true,
+                                                   .from = checked + 1,
+                                                   .only = WatchOnly::sets,
+                                                   .progress_ms = kMirrorProgressMs},
+                             ends_.tell);
+    steps_max_ = probe_steps_max();
+    place_ = start.resumes ? noted.value() : start.place;
+    if (place_.copy_from) awaited_ = notes_.revision();
+    write({}, place_);
+    if (!start.resumes) refresh_from_.reset();
+    changes_gone_ = false;
+    waiting_.clear();
+    waiting_bytes_ = 0;
+    feed_.emplace(ends_.source,
+                  blocking::WatchTarget{.key = ends_.prefix,
+                                        .prefix = true,
+                                        .from = place_.from,
+                                        .from_part = place_.from_part,
+                                        .incarnation = place_.incarnation,
+                                        .progress_ms = kMirrorProgressMs},
+                  ends_.tell);
 }
 
-Mirror::Mirror(blocking::Client& source, blocking::Client& target, MirrorSettings settings,
-               std::function<void(std::string_view)> tell)
-    : source_(source),
-      target_(target),
-      settings_(std::move(settings)),
-      tell_(std::move(tell)),
-      notes_(target, fmt::format("{}mirror/{}-{:08x}/", settings_.notes, settings_.prefix.size(),
-                                 crc32c(settings_.prefix))),
-      floor_(target, tell_),
-      keys_(KeyRange::of_prefix(settings_.prefix)) {}
-
 void Mirror::step(Clock::time_point deadline) {
+    CHECK(has_begun());
     try {
-        if (!feed_) begin();
-        const bool keeps_up = follow(place_.copy_from ? Clock::now() : deadline);
+        const bool is_busy = place_.copy_from || refresh_from_;
+        const bool keeps_up =
+            follow(is_busy ? Clock::now() : std::min(deadline, leased_.next_due()));
+        refresh(leased_.due(steps_max_));
         // Changes come first, or the copy would leave the watch behind.
-        if (place_.copy_from && keeps_up) copy_page();
+        if (keeps_up && refresh_from_)
+            refresh_page();
+        else if (keeps_up && place_.copy_from)
+            copy_page();
+        expect_no_other_writer();
         if (Clock::now() >= noted_at_ + kSaveEvery) save();
     } catch (const blocking::ChangesGone& gone) {
-        tell_(fmt::format("comparing all keys again: {}", gone.what()));
+        ends_.tell(fmt::format("comparing all keys again: {}", gone.what()));
         changes_gone_ = true;
         feed_.reset();
     } catch (const Failure&) {
@@ -110,97 +134,25 @@ void Mirror::save() {
     if (feed_ && place_.from != noted_from_) write({}, place_);
 }
 
-void Mirror::finish() {
-    save();
-    rewrite_expiring_keys(Ttls::given);
-}
-
 std::optional<std::uint64_t> Mirror::revision() const {
     if (place_.copy_from || changes_gone_ || place_.from == 0) return std::nullopt;
     return place_.from - 1;
 }
 
-void Mirror::begin() {
-    if (!started_)
-        for (blocking::Client* cluster : {&source_, &target_})
-            blocking::ClusterFacts::settled(*cluster);
-    const SourceState source = state_of(source_, settings_.prefix);
-    const SourceState target = state_of(target_, settings_.prefix);
-    if (source.cluster == target.cluster && source.incarnation == target.incarnation)
-        throw Failure(Exit::refused, "the source and the target are the same cluster",
-                      "SOURCE is read; --endpoints names the cluster that is written");
-    // A mirror that is refused must not take the claim from one that runs.
-    expect_safe(source);
-    source_epoch_ = source.epoch;
-    keep_above(source.revision);
-    if (!settings_.keep_revisions) floor_.compact_past_of(source.revision);
-    source_stop_ = ChangeRoute::stop_of(source.cluster, source.incarnation);
-    target_stop_ = ChangeRoute::stop_of(target.cluster, target.incarnation);
-    const std::optional<Place> place = noted_place();
-    steps_max_ = probe_steps_max();
-    const bool same = place && place->continues_in(source);
-    if (place && !same && !changes_gone_)
-        tell_("comparing all keys again: the source was restored or recovered");
-    write({}, same && !changes_gone_
-                  ? *place
-                  : Place{source.cluster, source.incarnation, source.revision + 1, 0,
-                          settings_.prefix, place && place->has_ttls});
-    if (place_.has_ttls && !place_.copy_from) rewrite_expiring_keys(Ttls::removed);
-    if (!std::exchange(started_, true) && settings_.replace) replaces_up_to_ = source.revision;
-    changes_gone_ = false;
-    waiting_.clear();
-    waiting_bytes_ = 0;
-    feed_.emplace(source_,
-                  blocking::WatchTarget{.key = settings_.prefix,
-                                        .prefix = true,
-                                        .from = place_.from,
-                                        .from_part = place_.from_part,
-                                        .incarnation = place_.incarnation,
-                                        .progress_ms = kMirrorProgressMs},
-                  tell_);
-}
-
-// Throws unless following this source can only delete keys that were deleted there, or that the
-// user has asked to replace.
-void Mirror::expect_safe(const SourceState& source) {
-    const blocking::Reply note = answer_of(target_, client::Get{notes_.key(kPlaceNote)});
-    const std::optional<Place> place = place_in(note.body[Field::value].text());
-    if (place && place->continues_in(source)) return;
-    const bool replace = settings_.replace && !started_;
-    const char* next =
-        "the target was not changed; if this is the right source, start the mirror "
-        "with --replace to make the target equal to it";
-    if (!replace && place && place->cluster != source.cluster)
-        throw Failure(
-            Exit::refused,
-            fmt::format("the target mirrors the cluster with ID {}, but the source is cluster {} "
-                        "with ID {}",
-                        escaped(place->cluster), in_quotes(source.name), escaped(source.cluster)),
-            next);
-    if (!replace && place && place->belongs_to(source))
+// Claims the notes, so that no earlier write changes them afterwards.
+std::optional<MirrorPlace> Mirror::claim_place() {
+    std::optional<Notes::Found> found = claimed_ ? notes_.claim_again() : notes_.claim();
+    if (!found)
         throw Failure(Exit::refused,
-                      fmt::format("the source has lost changes: it is at revision {}, but the "
-                                  "target has its revision {}",
-                                  source.revision, place->from - 1),
-                      next);
-    const std::optional<std::string> key = first_mirrored(target_);
-    if (!key) return;
-    if (!replace && !place)
-        throw Failure(Exit::refused,
-                      fmt::format("the target has keys of its own, such as {}",
-                                  in_quotes(key->substr(0, 64))),
-                      "nothing was written; --replace overwrites and deletes them, and --prefix "
-                      "mirrors only some keys");
-    // After an earlier mirror, the target may be the only copy of what the source has lost.
-    if (place && !first_mirrored(source_))
-        throw Failure(Exit::refused,
-                      "the source has no keys, so mirroring it would empty the target",
-                      "the target was not changed; if the source has lost its data, mirror in the "
-                      "other direction; otherwise delete the target's keys with raftbus delete");
+                      "another mirror of this prefix has taken over, or the target has lost keys",
+                      "if no other mirror runs, start this one again");
+    claimed_ = true;
+    return MirrorPlace::decode((*found)[std::string(kPlaceNote)]);
 }
 
 void Mirror::expect_same_source() {
-    if (place_.continues_in(state_of(source_, settings_.prefix))) return;
+    const SourceState source = state_of(ends_.source, ends_.prefix);
+    if (source.is_source_of(place_) && place_.from <= source.revision + 1) return;
     throw Failure(Exit::not_executed, "the source was replaced or restored during the copy");
 }
 
@@ -208,9 +160,6 @@ void Mirror::expect_no_echo(const Value& change) const {
     ChangeRoute route = own_route();
     route.add(change[Field::traceparent].text());
     if (!route.passes(target_stop_)) return;
-    if (change[Field::revision].number() <= replaces_up_to_)
-        throw blocking::ChangesGone(Exit::refused,
-                                    "the source was a mirror of the target in the meantime");
     throw Failure(Exit::refused,
                   fmt::format("mirrors form a loop: the change of key {} came from the target",
                               in_quotes(change[Field::key].text().substr(0, 64))),
@@ -218,38 +167,38 @@ void Mirror::expect_no_echo(const Value& change) const {
                   "this one with --replace");
 }
 
-void Mirror::keep_above(std::uint64_t revision) {
-    if (!settings_.keep_revisions) floor_.keep_above(revision, source_epoch_);
-}
-
-// Claims the notes, so that no earlier write changes them afterwards.
-std::optional<Mirror::Place> Mirror::noted_place() {
-    std::optional<Notes::Found> found = claimed_ ? notes_.claim_again() : notes_.claim();
-    if (!found)
-        throw Failure(Exit::refused,
-                      "another mirror of this prefix has taken over, or the target has lost keys",
-                      "if no other mirror runs, start this one again");
-    claimed_ = true;
-    return place_in((*found)[std::string(kPlaceNote)]);
-}
-
-std::optional<Mirror::Place> Mirror::place_in(std::string_view text) {
-    const auto note = from_json(text);
-    if (!note || (*note)[Field::from].number() == 0) return std::nullopt;
-    Place place{std::string((*note)[Field::cluster].text()), (*note)[Field::incarnation].number(),
-                (*note)[Field::from].number(), (*note)[Field::from_part].number()};
-    if (!(*note)["copy_from"].empty()) place.copy_from = (*note)["copy_from"].text();
-    place.has_ttls = (*note)["has_ttls"].is_true();
-    return place;
-}
-
-std::optional<std::string> Mirror::first_mirrored(blocking::Client& cluster) const {
-    for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
-        page = page_of(cluster, keys_, *page.rest);
-        for (const auto& [key, value] : page.pairs)
-            if (mirrored(key)) return key;
+// The next write would hide an earlier one from the plan of a later mirror, so the note names it.
+void Mirror::expect_no_other_writer() {
+    const auto is_foreign = [&](const Value& change) {
+        ChangeRoute route(target_stop_);
+        route.add(change[Field::traceparent].text());
+        return !route.passes(source_stop_) && ends_.mirrors(change[Field::key].text());
+    };
+    std::optional<Value> change;
+    try {
+        for (bool waits = true; change ? !is_foreign(*change) : waits;) {
+            waits = target_feed_.value().position().from <= awaited_;
+            change = target_feed_->next(Clock::now() + (waits ? 10ms : 0ms));
+        }
+    } catch (const blocking::ChangesGone& gone) {
+        target_feed_.reset();
+        throw Failure(Exit::not_executed,
+                      fmt::format("the target's watch has ended: {}", gone.what()));
+    } catch (const Failure&) {
+        target_feed_.reset();
+        throw;
     }
-    return std::nullopt;
+    if (!change) return;
+    MirrorPlace place = place_;
+    place.foreign = (*change)[Field::key].text();
+    ends_.target.ask(notes_.guarded({{notes_.key(kPlaceNote), place.encode(ends_.prefix)}}),
+                     blocking::Effect::writes_once);
+    const Finding finding = foreign_write(*place.foreign);
+    throw Failure(Exit::refused, finding.text, finding.next);
+}
+
+void Mirror::keep_above(std::uint64_t revision) {
+    if (!ends_.keep_revisions) floor_.keep_above(revision, source_epoch_);
 }
 
 // Sends a transaction whose large branch is never carried out.
@@ -258,7 +207,7 @@ std::size_t Mirror::probe_steps_max() {
     ListWriter steps = client::TxnWriter(request.fields()).otherwise();
     for (std::size_t i = 0; i < kWideStepsMax + 2; ++i)
         steps.add(client::Get{notes_.key(kPlaceNote)});
-    const blocking::Reply reply = target_.call(std::move(request), blocking::Effect::reads);
+    const blocking::Reply reply = ends_.target.call(std::move(request), blocking::Effect::reads);
     return reply.ok() ? kWideStepsMax : kStepsMax;
 }
 
@@ -268,13 +217,14 @@ bool Mirror::follow(Clock::time_point deadline) {
         const bool whole = !waiting_.empty() && !waiting_.back()[Field::more].is_true();
         std::optional<Value> change = feed_->next(whole ? Clock::now() : deadline);
         if (!change) break;
-        if (mirrored((*change)[Field::key].text())) expect_no_echo(*change);
+        if (ends_.mirrors((*change)[Field::key].text())) expect_no_echo(*change);
         waiting_bytes_ += change_bytes(*change);
         waiting_.push_back(std::move(*change));
     }
     const bool full = batch_full();
-    Place place = place_;
+    MirrorPlace place = place_;
     KeyWrites steps;
+    Lifetimes lifetimes;
     ChangeRoute route = own_route();
     for (std::size_t left = batch_size(); left > 0; --left, waiting_.pop_front()) {
         const Value& change = waiting_.front();
@@ -283,10 +233,14 @@ bool Mirror::follow(Clock::time_point deadline) {
         place.from_part = more ? change[Field::part].number() + 1 : 0;
         waiting_bytes_ -= change_bytes(change);
         std::string key(change[Field::key].text());
-        if (!mirrored(key) || (place.copy_from && key >= *place.copy_from)) continue;
+        if (!ends_.mirrors(key) || (place.copy_from && key >= *place.copy_from)) continue;
         route.add(change[Field::traceparent].text());
         steps.push_back({.key = std::move(key)});
-        if (change[Field::event].text() == "set") steps.back().value = change[Field::value].text();
+        if (change[Field::event].text() != "set") continue;
+        steps.back().value = change[Field::value].text();
+        lifetimes.try_emplace(steps.back().key);
+        place.note_write(steps.back().key, change[Field::value].text(),
+                         change[Field::revision].number());
     }
     if (waiting_.empty()) {  // the feed also knows of revisions without changes
         place.from = feed_->position().from.value();
@@ -294,6 +248,8 @@ bool Mirror::follow(Clock::time_point deadline) {
     }
     const std::size_t count = steps.size();
     if (count > 0) {
+        source_lifetimes_.read(lifetimes);
+        add_ttls(steps, lifetimes);
         keep_above(place.from);
         write(std::move(steps), place, route);
     }
@@ -317,63 +273,84 @@ std::size_t Mirror::batch_size() const {
     return whole > 0 || !batch_full() ? whole : fits;
 }
 
-// Compares as far as both pages reach, and writes what differs.
+// Compares as far as both pages reach, and writes what differs. Every expiring key is written, and
+// so is a permanent key whose copy expires.
 void Mirror::copy_page() {
-    KeyPage wanted = page_of(source_, keys_, *place_.copy_from);
-    const KeyPage present = page_of(target_, keys_, *place_.copy_from, wanted.rest);
-    if (!present.pairs.empty()) expect_same_source();
-    Place after = place_;
+    KeyPage wanted = page_of(ends_.source, keys_, *place_.copy_from);
+    const KeyPage present = page_of(ends_.target, keys_, *place_.copy_from, wanted.rest);
+    MirrorPlace after = place_;
     after.copy_from = present.rest ? present.rest : wanted.rest;
     if (present.rest)
         wanted.pairs.erase(wanted.pairs.lower_bound(*present.rest), wanted.pairs.end());
-    after.has_ttls = place_.has_ttls && after.copy_from;
-    KeyWrites steps;
-    for (const auto& [key, value] : present.pairs)
-        if (mirrored(key) && !wanted.pairs.contains(key)) steps.push_back({.key = key});
-    for (auto& [key, value] : wanted.pairs) {
-        if (!mirrored(key)) continue;
+    std::erase_if(wanted.pairs, [&](const auto& pair) { return !ends_.mirrors(pair.first); });
+    Lifetimes lifetimes, of_equal_copies;
+    for (const auto& [key, item] : wanted.pairs) {
+        lifetimes.try_emplace(lifetimes.end(), key);
         const auto there = present.pairs.find(key);
-        if (there == present.pairs.end() || there->second != value || place_.has_ttls)
-            steps.push_back({key, std::move(value)});
+        if (there != present.pairs.end() && there->second.value == item.value)
+            of_equal_copies.try_emplace(of_equal_copies.end(), key);
+    }
+    source_lifetimes_.read(lifetimes);
+    target_lifetimes_.read(of_equal_copies);
+    if (!present.pairs.empty()) expect_same_source();
+    KeyWrites steps;
+    for (const std::string& key : std::views::keys(present.pairs))
+        if (ends_.mirrors(key) && !wanted.pairs.contains(key)) steps.push_back({.key = key});
+    for (auto& [key, item] : wanted.pairs) {
+        after.note_write(key, item.value, item.revision);
+        const auto copy = of_equal_copies.find(key);
+        if (copy == of_equal_copies.end() || !is_permanent(copy->second) ||
+            !is_permanent(lifetimes[key]))
+            steps.push_back({key, std::move(item.value)});
         ++copied_;
     }
+    add_ttls(steps, lifetimes);
     write_in_parts(std::move(steps), after);
 }
 
-// A scan does not show which keys expire, so each key is read. The keys that get a TTL are listed
-// at the target, because some have just expired at the source. Those that lose it are listed at the
-// source, because some have expired only at the target.
-void Mirror::rewrite_expiring_keys(Ttls ttls) {
-    constexpr std::uint64_t kReadsInFlight = 256;
-    const bool gives = ttls == Ttls::given;
-    // The source refuses to read a key that is longer than its present limit.
-    const std::uint64_t key_bytes_max =
-        blocking::ClusterFacts::lowest(source_, "key-bytes-max").value_or(UINT64_MAX);
-    blocking::BulkWriter reader(source_, kReadsInFlight);
-    for (KeyPage page{.rest = settings_.prefix}; page.rest;) {
-        page = page_of(gives ? target_ : source_, keys_, *page.rest);
-        KeyWrites steps;
-        for (const std::string& key : std::views::keys(page.pairs)) {
-            if (!mirrored(key) || key.size() > key_bytes_max) continue;
-            reader.read(client::Get{.key = key, .with_ttl = true}, [&](const Value& reply) {
-                if (!reply[Field::found].is_true())
-                    steps.push_back({.key = key});
-                else if (const std::uint64_t ttl_ms = reply[Field::ttl_ms].number())
-                    steps.push_back(
-                        {key, std::string(reply[Field::value].text()), gives ? ttl_ms : 0});
-            });
-        }
-        reader.finish();
-        if (steps.empty()) continue;
-        place_.has_ttls = true;
-        write_in_parts(std::move(steps), place_);
-    }
-    if (gives) return;
-    place_.has_ttls = false;
-    write({}, place_);
+// While no mirror ran, copies of leased keys may have expired, and release 2.0.0 wrote no TTLs.
+void Mirror::refresh_page() {
+    const KeyPage page = page_of(ends_.source, keys_, refresh_from_.value(), place_.copy_from);
+    Lifetimes keys;
+    for (const std::string& key : std::views::keys(page.pairs))
+        if (ends_.mirrors(key)) keys.try_emplace(keys.end(), key);
+    refresh(std::move(keys));
+    refresh_from_ = page.rest;
 }
 
-void Mirror::write_in_parts(KeyWrites steps, const Place& after) {
+// Rewrites those of the keys that would outlast their copies, unless a change of theirs will
+// follow.
+void Mirror::refresh(Lifetimes keys) {
+    source_lifetimes_.read(keys);
+    KeyWrites steps;
+    for (auto& [key, lifetime] : keys) {
+        if (lifetime.revision >= place_.from) lifetime = {};
+        if (lifetime.ttl_ms != 0 && leased_.outlasts_copy(key, lifetime))
+            steps.push_back({key, std::move(lifetime.value), lifetime.ttl_ms});
+        else
+            leased_.note(key, lifetime, /*is_copied=*/false);
+    }
+    if (steps.empty()) return;
+    expect_same_source();
+    write_in_parts(steps, place_);
+    for (const KeyWrite& step : steps) leased_.note(step.key, keys[step.key], /*is_copied=*/true);
+}
+
+// A key that is gone by now may have been one that expires. Its deletion follows.
+void Mirror::add_ttls(KeyWrites& steps, const Lifetimes& lifetimes) {
+    constexpr std::uint64_t kTtlOfGoneKeyMs = 60'000;
+    for (KeyWrite& step : steps) {
+        if (!step.value) {
+            leased_.note(step.key, {}, /*is_copied=*/true);
+            continue;
+        }
+        const Lifetime& lifetime = lifetimes.at(step.key);
+        step.ttl_ms = lifetime.revision == 0 ? kTtlOfGoneKeyMs : lifetime.ttl_ms;
+        leased_.note(step.key, lifetime, /*is_copied=*/true);
+    }
+}
+
+void Mirror::write_in_parts(KeyWrites steps, const MirrorPlace& after) {
     KeyWrites part;
     std::size_t bytes = 0;
     for (KeyWrite& step : steps) {
@@ -387,23 +364,20 @@ void Mirror::write_in_parts(KeyWrites steps, const Place& after) {
     write(std::move(part), after);
 }
 
-void Mirror::write(KeyWrites steps, const Place& place, const ChangeRoute& route) {
-    Value::Map note{{"prefix", Blob{settings_.prefix}},
-                    {"cluster", place.cluster},
-                    {"incarnation", place.incarnation},
-                    {"from", place.from},
-                    {"from_part", place.from_part}};
-    if (place.copy_from) note.emplace_back("copy_from", Blob{*place.copy_from});
-    if (place.has_ttls) note.emplace_back("has_ttls", true);
-    steps.push_back({notes_.key(kPlaceNote), to_json(note)});
+void Mirror::write(KeyWrites steps, const MirrorPlace& place, const ChangeRoute& route) {
+    expect_no_other_writer();
+    const bool sets_keys =
+        std::ranges::any_of(steps, [](const KeyWrite& step) { return step.value.has_value(); });
+    steps.push_back({notes_.key(kPlaceNote), place.encode(ends_.prefix)});
     NativeRequest request = notes_.guarded(steps);
     request.add(Field::traceparent, route.traceparent());
     const blocking::Reply reply =
-        answer_of(target_, std::move(request), blocking::Effect::writes_once);
+        answer_of(ends_.target, std::move(request), blocking::Effect::writes_once);
     if (!reply.body[Field::succeeded].is_true())
         throw Failure(Exit::not_executed,
                       "the mirror's progress records in the target were changed");
     floor_.reached(reply.body[Field::revision].number());
+    if (sets_keys) awaited_ = reply.body[Field::revision].number();
     place_ = place;
     noted_from_ = place.from;
     noted_at_ = Clock::now();

@@ -68,31 +68,54 @@ void print_lag(const Output& output, const Mirror& mirror, const Lag& lag) {
     if (const auto at = lag.complete_at()) {
         const auto age = std::chrono::ceil<std::chrono::milliseconds>(Lag::Clock::now() - *at);
         record.emplace_back("behind_ms", static_cast<std::uint64_t>(age.count()));
-        line += fmt::format("; lag at most {:.1f} s", age / 1.0s);
+        line += fmt::format("; lag at most {:.1f} s", std::chrono::duration<double>(age).count());
     }
     output.out << (output.format == Format::json ? to_json(record) : line) << std::endl;
 }
 
-blocking::Client source_client(const Session& session) {
+std::unique_ptr<blocking::Client> source_client(const Session& session) {
     const std::string& word = session.options.words[0];
     const auto endpoints = parse_endpoints(word);
     if (!endpoints)
         refuse("SOURCE", word, endpoints.error().message,
                "write host:port, with commas between several");
-    return {*endpoints, session.client->timeout(),
-            or_refuse(client_key_for(session.options.text("source-key-file"),
-                                     session.runner.environment(), endpoints->front()))};
+    const std::string key_path = or_refuse(key_path_for(
+        session.options.text("source-key-file"), session.runner.environment(), endpoints->front()));
+    auto client = std::make_unique<blocking::Client>(*endpoints, session.client->timeout(),
+                                                     or_refuse(client_key_in(key_path)));
+    client->follow_cluster(key_path);
+    return client;
 }
 
-MirrorSettings mirror_settings(const Options& options) {
-    MirrorSettings settings{options.text("prefix"), options.text("notes", kNotesPrefix),
-                            options.on("replace"), options.on("keep-revisions")};
-    if (settings.prefix.starts_with(settings.notes))
+MirrorEnds mirror_ends(Session& session, blocking::Client& source) {
+    const Options& options = session.options;
+    MirrorEnds ends{.source = source,
+                    .target = *session.client,
+                    .prefix = options.text("prefix"),
+                    .notes = options.text("notes", kNotesPrefix),
+                    .keep_revisions = options.on("keep-revisions"),
+                    .tell = [&session](std::string_view text) { session.output.note(text); }};
+    if (ends.prefix.starts_with(ends.notes))
         throw Failure(Exit::refused,
                       "--prefix is within the prefix of the mirror's progress records, so no key "
                       "would be mirrored",
                       "name another prefix with --notes");
-    return settings;
+    return ends;
+}
+
+// --replace applies only to the first start of the process.
+Policy mirror_policy(bool is_first_start) {
+    const Rule replacing = is_first_start ? Rule::needs("replace") : Rule::refuse();
+    return {.incomplete_source = Rule::refuse(),
+            .skipped_keys = Rule::refuse(),
+            .other_source = replacing,
+            .emptied_target = Rule::refuse(),
+            .used_target = replacing,
+            .held_lock = Rule::accept(),
+            .expiring_overwrite = Rule::accept(),
+            .protection = Rule::needs("authentication"),
+            .capacity = Rule::refuse(),
+            .revisions = Rule::refuse()};
 }
 
 // Runs a mirror until it is interrupted, or with --once until it has caught up.
@@ -100,31 +123,57 @@ class MirrorRun {
 public:
     explicit MirrorRun(Session& session)
         : session_(session),
-          once_(session.options.on("once")),
           every_(session.options.duration("every", 1s).value_or(5s)),
-          settings_(mirror_settings(session.options)),
           source_(source_client(session)),
-          mirror_(source_, *session.client, settings_,
-                  [&session](std::string_view text) { session.output.note(text); }) {}
+          ends_(mirror_ends(session, *source_)),
+          mirror_(ends_) {}
 
     void run() {
-        mirror_.step(Lag::Clock::now());  // wrong endpoints end the command at once
-        for (auto print_at = Lag::Clock::now() + every_; !once_ || !caught_up();) {
-            try {
-                advance();
-            } catch (const Failure& failure) {
-                endure(failure);
-            }
-            if (Lag::Clock::now() < print_at) continue;
-            print_lag(session_.output, mirror_, lag_);
-            print_at = Lag::Clock::now() + every_;
-        }
-        mirror_.finish();
+        const Options& options = session_.options;
+        for (blocking::Client* cluster : {source_.get(), session_.client})
+            blocking::ClusterFacts::settled(*cluster);  // Wrong endpoints end the command at once.
+        Plan plan;
+        const MirrorStart start =
+            plan_mirror(ends_,
+                        {.replaces = options.on("replace"),
+                         .counts = options.on("once") || options.on("dry-run")},
+                        plan);
+        const auto approved = Approved::of(session_, std::move(plan), mirror_policy(true));
+        if (!approved) return;
+        carry_out(session_, "mirror", "", [&] {
+            mirror_.begin(start, *approved);
+            print_at_ = Lag::Clock::now() + every_;
+            while (!caught_up()) turn();
+            mirror_.save();
+        });
+        while (!options.on("once")) turn();
         print_lag(session_.output, mirror_, lag_);
+        renew_scheduled_backups(session_);
     }
 
 private:
-    bool caught_up() const { return lag_.complete_at() && mirror_.revision(); }
+    bool caught_up() const {
+        return lag_.complete_at() && mirror_.revision() && !mirror_.refreshes();
+    }
+
+    void turn() {
+        try {
+            if (!mirror_.has_begun()) begin_again();
+            advance();
+        } catch (const Failure& failure) {
+            endure(failure);
+        }
+        if (Lag::Clock::now() < print_at_) return;
+        print_lag(session_.output, mirror_, lag_);
+        print_at_ = Lag::Clock::now() + every_;
+    }
+
+    void begin_again() {
+        Plan plan;
+        const MirrorStart start =
+            plan_mirror(ends_, {.changes_gone = mirror_.changes_gone()}, plan);
+        mirror_.begin(start, Approved::of(session_, std::move(plan), mirror_policy(false)).value());
+    }
 
     // A probe counts only once the copy is complete: its last page may be newer than the changes.
     void advance() {
@@ -132,7 +181,7 @@ private:
         if (now >= probe_at_ && mirror_.revision()) {
             probe_at_ = now + kProbeEvery;
             try {
-                lag_.asked(now, state_of(source_, settings_.prefix));
+                lag_.asked(now, state_of(*source_, ends_.prefix));
                 trouble_.clear();
             } catch (const Failure& failure) {  // a node without a leader still has changes
                 endure(failure);
@@ -145,7 +194,8 @@ private:
 
     // Throws the failure again unless it may pass.
     void endure(const Failure& failure) {
-        if (!failure.transient()) throw failure;
+        const bool once = session_.options.on("once");
+        if (once ? !failure.transient() : !blocking::is_temporary(failure)) throw failure;
         if (trouble_ != failure.what())
             session_.output.note(fmt::format("trying again: {}", failure.what()));
         trouble_ = failure.what();
@@ -154,19 +204,17 @@ private:
     }
 
     Session& session_;
-    const bool once_;
     const std::chrono::microseconds every_;
-    const MirrorSettings settings_;
-    blocking::Client source_;
+    const std::unique_ptr<blocking::Client> source_;
+    const MirrorEnds ends_;
     Mirror mirror_;
     Lag lag_;
-    Lag::Clock::time_point probe_at_;
+    Lag::Clock::time_point probe_at_, print_at_;
     std::string trouble_;  // that the user was told of last
 };
 
 Exit run_mirror(Session& session) {
     MirrorRun(session).run();
-    renew_scheduled_backups(session);
     return Exit::done;
 }
 
@@ -186,19 +234,23 @@ Verb mirror_verb() {
             "mirror stores its position in the target together with the changes, so it can be "
             "restarted on any machine without missing or repeating a change. It waits while a "
             "cluster is unavailable. If the source no longer has the changes, it compares all keys "
-            "again. Keys have no time to live in the target: the mirror deletes them when they "
-            "expire at the source. Stop it with Ctrl-C. For a move, finish with --once, which "
-            "gives such keys their remaining time.\n"
+            "again. An expiring key is copied with its remaining time. Stop the mirror with "
+            "Ctrl-C, "
+            "and finish a move with --once.\n"
             "The mirror keeps the target's revisions above the source's, so that fencing tokens "
             "and sequence keys keep increasing after a move. This step requires an admin "
             "credential.\n"
-            "Exit code 2: the source has lost its data or is another cluster, or mirrors form a "
-            "loop.",
+            "Exit code 2: another client has set a key in the target, the source has lost changes "
+            "or is "
+            "another cluster, or mirrors form a loop. Exit code 5: the mirror has failed after its "
+            "first write, and before it had caught up.",
         .options =
             {{.name = "prefix", .value = "PREFIX", .help = "mirror only keys with this prefix"},
              {.name = "once", .help = "stop when the target has caught up with the source"},
              {.name = "replace",
-              .help = "at the start, overwrite and delete the target's own keys"},
+              .help = "at the start, overwrite and delete keys until the target equals the source"},
+             moving::kDryRun,
+             moving::kWithoutAuthentication,
              moving::kKeepRevisions,
              {.name = "every",
               .value = "TIME",
@@ -218,6 +270,7 @@ Verb mirror_verb() {
         .words_min = 1,
         .words_max = 1,
         .in_shell = false,
+        .runs_long = true,
         .run = moving::run_mirror};
 }
 

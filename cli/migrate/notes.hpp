@@ -12,26 +12,15 @@
 #include <string>
 #include <string_view>
 
+#include "cli/migrate/key_writes.hpp"
 #include "clients/cpp/blocking/client.hpp"
 
 namespace raftbus::cli::moving {
 
 inline constexpr std::string_view kNotesPrefix = ".raftbus/";
-// Every node takes a transaction of 128 parts; one is the claim, and one a note.
-inline constexpr std::size_t kStepsMax = 126;
 
-// A step of a transaction that is being collected.
-struct KeyWrite {
-    std::string key;
-    std::optional<std::string> value = {};  // Without a value, the key is deleted.
-    std::uint64_t ttl_ms = 0;               // 0: none
-
-    std::size_t bytes() const { return key.size() + (value ? value->size() : 0); }
-};
-using KeyWrites = std::vector<KeyWrite>;
-
-NativeRequest txn_of(const KeyWrites& steps,
-                     const std::optional<client::TxnCondition>& condition = {});
+// Recognizes the notes of any mirror or import by their names, whatever their prefix is.
+bool is_progress_record(std::string_view key);
 
 class Notes {
 public:
@@ -40,6 +29,8 @@ public:
     // `client` outlives it.
     Notes(blocking::Client& client, std::string prefix);
 
+    // Returns the notes without claiming them; none if this client may not read them.
+    Found read() const;
     // Takes the notes from any other process, and returns them. Throws Failure.
     Found claim();
     // The same, unless another process has claimed them since this one did.
@@ -48,10 +39,13 @@ public:
     std::string key(std::string_view name) const { return prefix_ + std::string(name); }
     // A TXN of these steps. Its reply has `succeeded` false if the claim is lost.
     NativeRequest guarded(const KeyWrites& steps) const;
+    // The revision of the claim.
+    std::uint64_t revision() const { return revision_; }
     // The step that ends the claim.
     KeyWrite release() const;
 
 private:
+    Found notes_in(const Value& scan) const;
     std::optional<Found> claim_if(const std::optional<client::TxnCondition>& condition);
 
     blocking::Client& client_;

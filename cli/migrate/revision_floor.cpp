@@ -5,6 +5,7 @@
 
 #include "base/os/clock.hpp"
 #include "base/program/interrupt.hpp"
+#include "cli/migrate/comparison.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/raft/membership.hpp"
 
@@ -39,6 +40,22 @@ std::uint64_t above_for_restore(const RestoredData& data, std::uint64_t epoch) {
     const std::uint64_t lead = data.made_at > made ? data.made_at - made : 0;
     const std::uint64_t above = std::max(now, made) + lead / kIncarnationGap * kIncarnationGap;
     return data.known < above + kIncarnationGap ? above : data.known;
+}
+
+// The cluster refuses to raise its revisions from here on.
+constexpr std::uint64_t kRaisedEnd = kIndexEnd / 2;
+
+std::uint64_t needed_above_past(std::uint64_t source) {
+    if (source < kIncarnationGap) return kIncarnationGap;
+    return std::max(source + kLeadOfImport, floor_of_clock(0));
+}
+
+constexpr const char* kAsAdmin = "repeat the command once with an admin credential";
+Finding low_revisions(const std::string& remedy) {
+    return {&Policy::revisions,
+            "the revisions of the target may be lower than those of the source, so fencing tokens "
+            "may fall and new sequence keys may overwrite old ones",
+            remedy + "; or accept that with --keep-revisions"};
 }
 
 // Sends INCARNATE with this epoch, again if the outcome is unknown.
@@ -90,19 +107,44 @@ void RevisionFloor::keep_above(std::uint64_t source, std::uint64_t epoch) {
 }
 
 std::optional<RevisionFloor::Jump> RevisionFloor::keep_above_past(std::uint64_t source) {
-    const std::uint64_t wanted = source + kLeadOfImport;
-    if (source < kIncarnationGap) return raise(kIncarnationGap, wanted, std::nullopt);
-    return raise(std::max(wanted, floor_of_clock(0)), wanted, 0);
+    return raise(needed_above_past(source), source + kLeadOfImport,
+                 source < kIncarnationGap ? std::nullopt : std::optional<std::uint64_t>(0));
 }
 
-void RevisionFloor::compact_past_of(std::uint64_t source) {
+void RevisionFloor::check_incarnate(std::uint64_t known, Plan& plan) {
+    if (target_.key()) target_.ask(client::Keys{});  // Only an admin may do either.
+    if (std::max(known, blocking::ClusterFacts::settled(target_).revision()) < kRaisedEnd) return;
+    plan.findings.push_back({&Policy::revisions,
+                             "the revisions cannot be raised, because they must stay below 2^52",
+                             fmt::format("{}accept smaller fencing tokens with --keep-revisions",
+                                         known < kRaisedEnd ? "" : "check --above, or ")});
+}
+
+void RevisionFloor::check_keep_above(std::uint64_t source, Plan& plan) {
+    check_raise(std::max(source, kIncarnationGap), source + kLeadOfMirror, plan);
+}
+
+void RevisionFloor::check_keep_above_past(std::uint64_t source, Plan& plan) {
+    check_raise(needed_above_past(source), source + kLeadOfImport, plan);
+}
+
+void RevisionFloor::check_raise(std::uint64_t needed, std::uint64_t wanted, Plan& plan) {
+    if (blocking::ClusterFacts::settled(target_).last_change() > needed) return;
+    if (wanted >= kRaisedEnd)
+        plan.findings.push_back(
+            low_revisions(fmt::format("they cannot be raised above {}", wanted)));
+    else if (!is_admin(target_))
+        plan.findings.push_back(low_revisions(kAsAdmin));
+}
+
+bool RevisionFloor::compact_past_of(std::uint64_t source) {
     const blocking::ClusterFacts facts = blocking::ClusterFacts::settled(target_);
-    if (facts.has_history() || !target_is_empty()) return;
+    if (facts.has_history() || !target_is_empty()) return false;
     const std::uint64_t revision =
         std::min(std::max(facts.revision(), reached_), source + kLeadOfImport);
-    if (revision <= source) return;  // The revisions could not be raised.
+    if (revision <= source) return false;  // The revisions could not be raised.
     const blocking::Reply reply = target_.call(client::Compact{revision}, blocking::Effect::writes);
-    if (reply.error() == ErrorCode::compacted) return;
+    if (reply.error() == ErrorCode::compacted) return false;
     if (reply.error() != ErrorCode::unauthorized)
         blocking::succeeded(reply);
     else if (facts.setting("key-versions").value_or(0) != 0)
@@ -110,6 +152,7 @@ void RevisionFloor::compact_past_of(std::uint64_t source) {
             fmt::format("warning: the revisions of the source read as an empty past here; run "
                         "etcdctl compact {} with an operator's certificate",
                         revision));
+    return reply.ok();
 }
 
 // Unless the target is above `needed`, raises it above `wanted` and the floor of the clock.
@@ -128,16 +171,14 @@ std::optional<RevisionFloor::Jump> RevisionFloor::raise(std::uint64_t needed, st
         remedy = fmt::format("they cannot be raised above {}: {}", above,
                              reply.body[Field::message].text());
     } else if (reply.error() == ErrorCode::unauthorized) {
-        remedy = "repeat the command once with an admin credential";
+        remedy = kAsAdmin;
     } else {
         const std::uint64_t revision = blocking::succeeded(reply).body[Field::revision].number();
         reached(revision + 1);
         return Jump{facts.revision(), revision};
     }
-    throw Failure(Exit::refused,
-                  "the revisions of the target may be lower than those of the source, so fencing "
-                  "tokens may fall and new sequence keys may overwrite old ones",
-                  remedy + "; or accept that with --keep-revisions");
+    const Finding finding = low_revisions(remedy);
+    throw blocking::Refused({Exit::refused, finding.text, finding.next}, reply.error());
 }
 
 // The earlier epoch gives the higher revisions. An unused target has nothing to stay above.

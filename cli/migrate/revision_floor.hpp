@@ -11,6 +11,7 @@
 #include <functional>
 
 #include "base/program/options.hpp"
+#include "cli/migrate/plan.hpp"
 #include "clients/cpp/blocking/cluster_facts.hpp"
 
 namespace raftbus::cli::moving {
@@ -43,6 +44,10 @@ public:
     // Begins another incarnation for a restore, which does end sessions and watches. Returns a
     // refusal only if no attempt can have been executed; otherwise throws Failure{unknown}.
     blocking::Reply incarnate_for(const RestoredData& data);
+    // These three methods only read. They add a finding if the method of that name would fail.
+    void check_incarnate(std::uint64_t known, Plan& plan);
+    void check_keep_above(std::uint64_t source, Plan& plan);
+    void check_keep_above_past(std::uint64_t source, Plan& plan);
     // The source, which has that epoch, is at this revision now.
     void keep_above(std::uint64_t source, std::uint64_t epoch);
     // The source was at this revision at some time, and may have continued since. Its epoch is not
@@ -50,12 +55,13 @@ public:
     std::optional<Jump> keep_above_past(std::uint64_t source);
     // If the target has neither keys nor a history, compacts the revisions that the source may have
     // issued up to now. They would otherwise read as a past in which the store was empty. Call it
-    // after raising them.
-    void compact_past_of(std::uint64_t source);
+    // after raising them. Returns true if it has compacted.
+    bool compact_past_of(std::uint64_t source);
     // The target has reached this revision.
     void reached(std::uint64_t revision) { reached_ = std::max(reached_, revision); }
 
 private:
+    void check_raise(std::uint64_t needed, std::uint64_t wanted, Plan& plan);
     std::optional<Jump> raise(std::uint64_t needed, std::uint64_t wanted,
                               std::optional<std::uint64_t> source_epoch);
     std::uint64_t choose_epoch(const blocking::ClusterFacts& target,

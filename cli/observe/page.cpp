@@ -65,6 +65,7 @@ Verb page_verb() {
               {"raftbus page --write -e db1 --key-file admin.key", "manage a remote cluster"},
               {"raftbus page --http 127.0.0.1:7237", "use a fixed port, for example for ssh -L"}}},
         .in_shell = false,
+        .runs_long = true,
         .run = run_page};
 }
 

@@ -133,7 +133,8 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
         if (!node.figures.empty()) shown.push_back(static_cast<const blocking::NodeView&>(node));
     }
     report.busiest = observe::busiest_of(loaded);
-    report.connections = observe::connections_of(loaded);
+    report.connections = observe::connections_of(
+        loaded, observe::read_stored_locks(*session.client, looks.back(), 1s));
     tables.add_slowest(looks.journals, shown);
     auto& [columns, rows] = report.actors;
     if (const Setting* actor = session.options.find("actor"))
@@ -267,6 +268,7 @@ Exit run_top(Session& session) {
     if (display.redraws()) display.show(report_of_looks(session, looker.recall(), lags, only));
     for (; left > 0 && session.output.out && display.wait_until(Moment(looks.back().at + every));
          --left) {
+        session.client->await_new_key();
         lags.observe(looker.look().back());
         auto report = report_of_looks(session, looker.recall(), lags, only);
         if (left == 1) report.diagnosis = observe::final_diagnosis(*session.client, looks).record();
@@ -297,7 +299,8 @@ Verb top_verb() {
                 "The busiest prefixes and clients are estimated from samples of the last 5 to 10 "
                 "seconds, for both protocols. A name that ends in * includes the rows that begin "
                 "like it. Bytes include replies and watch events.\n"
-                "Further tables show who holds and who waits for each lock, the leader's remaining "
+                "Further tables show who holds and who waits for each lock or semaphore, the "
+                "leader's remaining "
                 "send window for each peer, the connections with the most requests in flight, "
                 "watches and locks, and the slowest requests of the last minute, which raftbus "
                 "trace why slow can explain.",
@@ -323,6 +326,7 @@ Verb top_verb() {
             .examples = {{{"raftbus top", "refresh until you press q"},
                           {"raftbus top --sort busy", "find the busiest actor"},
                           {"raftbus top -n 1 -o json", "print one report as JSON"}}},
+            .runs_long = true,
             .run = run_top};
 }
 

@@ -39,8 +39,8 @@ public:
         const auto began = Clock::now();
         const observe::TraceFilter filter = observe::TraceFilter::from(session.options);
         wanted_ = filter.nodes();
-        views =
-            blocking::survey(*session.client, std::min<Duration>(session.client->timeout(), 2s));
+        views = blocking::survey_again(*session.client,
+                                       std::min<Duration>(session.client->timeout(), 2s), cluster_);
         for (const NodeId node : wanted_)
             if (!std::ranges::contains(views, node.value, &blocking::NodeView::node))
                 refuse("--node", to_text(node), "is not a member",
@@ -73,7 +73,7 @@ public:
         if (missing_.empty() || Clock::now() < next_survey_) return;
         next_survey_ = Clock::now() + kSurveyEvery;
         try {
-            connect(blocking::survey(*session_.client, kTraceSurveyPatience));
+            connect(blocking::survey_again(*session_.client, kTraceSurveyPatience, cluster_));
         } catch (const Failure& nobody) {  // the cluster may be down for a moment only
             if (nobody.exit != Exit::unreachable) throw;
         }
@@ -100,6 +100,7 @@ private:
     }
 
     Session& session_;
+    std::string cluster_;
     std::set<NodeId> wanted_;  // empty: all
     std::map<NodeId, std::string> missing_;
     Clock::time_point next_survey_ = Clock::now() + kSurveyEvery;

@@ -88,7 +88,7 @@ RequestId find_attempt(const std::vector<TraceEvent>& events, const Value& reque
         if (event.kind == TraceKind::mark && event.facts.sender.protocol != "etcd") {
             const std::string& keys = event.facts.keys;
             if (observe::same_name(observe::step_name(event), request[Field::op].text()) &&
-                (key.empty() || keys.empty() || traced_keys_include(keys, key)))
+                (key.empty() || traced_keys_include(keys, key)))
                 attempts[event.request] = 0;
             if (observe::same_name(observe::step_name(event), "SESSION"))
                 sessions[event.request] = 0;

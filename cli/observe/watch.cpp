@@ -95,6 +95,7 @@ Verb watch_verb() {
                        "show all changes since a revision"}}},
         .words_max = 1,
         .words = Words::keys,
+        .runs_long = true,
         .run = run_watch};
 }
 

@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: MPL-2.0
 // demo: a cluster to throw away, with the page, and a prompt to break it.
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <csignal>
-#include <filesystem>
 
-#include "base/os/posix_calls.hpp"
 #include "base/os/this_process.hpp"
 #include "base/os/thread.hpp"
 #include "base/program/child.hpp"
-#include "base/program/files.hpp"
 #include "base/program/interrupt.hpp"
 #include "base/program/terminal/input.hpp"
 #include "cli/runner.hpp"
+#include "cli/running/demo_nodes.hpp"
+#include "cli/running/test_cluster.hpp"
 #include "cli/shell/line_editor.hpp"
 #include "cli/shell/shell.hpp"
 #include "cli/shell/words.hpp"
-#include "messages/protocol/field.hpp"
 #include "node/config/memory_budget.hpp"
 #include "observe/page/client_page.hpp"
 
@@ -27,72 +24,23 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Real processes, with the ports that launch/cluster.sh would give them.
-class DemoNodes {
-public:
-    DemoNodes(std::uint64_t size, std::uint64_t port) : port_(port) {
-        for (std::uint64_t node = 1; node <= size; ++node) {
-            endpoints.push_back(address(node, 0));
-            peers_ += fmt::format("{}{}={}", node == 1 ? "" : ",", node, address(node, 1));
-        }
-        for (std::uint64_t node = 1; node <= size; ++node) start(node);
-    }
+// The nodes get the ports that launch/cluster.sh would give them.
+std::vector<DemoNodes::Ports> demo_ports(std::uint64_t size, std::uint64_t first) {
+    std::vector<DemoNodes::Ports> ports;
+    const auto at = [&](std::uint64_t offset) {
+        return static_cast<std::uint16_t>(first + 10 * ports.size() + offset);
+    };
+    while (ports.size() < size) ports.push_back({.client = at(0), .peer = at(1), .trace = at(3)});
+    return ports;
+}
 
-    void control(const std::string& action, std::uint64_t node) {
-        if (running_.contains(node) && (action == "kill" || !running_.at(node).runs()))
-            running_.erase(node);
-        if (action == "start" && !running_.contains(node)) start(node);
-        if (action != "pause" && action != "resume") return;
-        if (!running_.contains(node))
-            throw Failure(Exit::refused, fmt::format("n{} is not running", node),
-                          fmt::format("start {}", node));
-        running_.at(node).signal(action == "pause" ? SIGSTOP : SIGCONT);
-    }
-
-    const ScratchDirectory directory{"raftbus-demo"};
-    std::vector<std::string> endpoints;
-
-private:
-    std::string address(std::uint64_t node, std::uint64_t offset) const {
-        return fmt::format("tcp://127.0.0.1:{}", port_ + 10 * (node - 1) + offset);
-    }
-
-    // Waits for its answer. The name tells it from another cluster's node at that port.
-    void start(std::uint64_t node) {
-        const std::string data = fmt::format("{}/n{}", directory.path, node), log = data + ".log";
-        const std::string name = std::filesystem::path(directory.path).filename();
-        const posix::Fd file(::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-        std::vector<std::string> command =
-            split(fmt::format(
-                      "node --id {} --cluster {} --peers {} --client {} --trace {} --allow-faults "
-                      "--disk-reserve 0 --segment-bytes 4MiB --log-format text --data",
-                      node, name, peers_, address(node, 0), address(node, 3)),
-                  ' ');
-        command.insert(command.begin(), std::filesystem::read_symlink("/proc/self/exe"));
-        command.push_back(data);
-        if (!environment_variable("RAFTBUS_MEMORY")) {
-            const std::uint64_t share =
-                node::MemoryBudget::default_bytes(host_memory()) / endpoints.size();
-            command.push_back(
-                fmt::format("--memory={}", std::max(share, node::MemoryBudget::kBytesMin)));
-        }
-        Child& child = running_.try_emplace(node, command, file.get(), false).first->second;
-        for (blocking::Client client({address(node, 0)}, 1s); child.runs();
-             std::this_thread::sleep_for(20ms)) {
-            const auto reply = client.ask_each(client.endpoints(), client::Status{}, 1s)[0].reply;
-            if (reply && reply->body[Field::cluster_name].text() == name) return;
-        }
-        throw Failure(Exit::refused,
-                      fmt::format("n{} failed to start:\n"
-                                  "{}",
-                                  node, read_file(log, "its log", 1 << 20)),
-                      "use --port to choose other ports");
-    }
-
-    const std::uint64_t port_;
-    std::string peers_;
-    std::map<std::uint64_t, Child> running_;
-};
+std::vector<std::string> demo_node_options(std::uint64_t size) {
+    std::vector<std::string> options{"--segment-bytes=4MiB"};
+    if (environment_variable("RAFTBUS_MEMORY")) return options;
+    const std::uint64_t share = node::MemoryBudget::default_bytes(host_memory()) / size;
+    options.push_back(fmt::format("--memory={}", std::max(share, node::MemoryBudget::kBytesMin)));
+    return options;
+}
 
 // Gives the page something to show.
 void write_now_and_then(const std::stop_token& stop, const std::vector<std::string>& endpoints) {
@@ -183,9 +131,13 @@ Exit run_demo(Session& session) {
     if (port < 1024 || port > 32'000)
         refuse("--port", std::to_string(port), "must be from 1024 to 32000");
     watch_signals_to_forward();  // also a terminal that closes leaves no data behind
-    DemoNodes nodes(size, port);
-    blocking::Client client(nodes.endpoints, 20s);
-    blocking::succeeded(client.call(client::Heartbeat{}, blocking::Effect::reads));
+    if (session.options.on("for-tests")) {
+        if (session.options.number("port"))
+            throw Failure(Exit::refused, "--for-tests chooses free ports", "omit --port");
+        serve_test_cluster(size, session.output.out);
+        return Exit::done;
+    }
+    DemoNodes nodes(demo_ports(size, port), demo_node_options(size));
     blocking::Client impatient(nodes.endpoints, 5s);
     observe::page::Faults faults(impatient, std::bind_front(&DemoNodes::control, &nodes));
     const observe::page::ClientPage page(
@@ -224,7 +176,10 @@ Verb demo_verb() {
                          .value = "N",
                          .help = "first port; each node uses a block of 10 ports (default 7338)"},
                         {.name = "idle", .help = "do not generate writes"},
-                        {.name = "no-browser", .help = "print the link without opening a browser"}},
+                        {.name = "no-browser", .help = "print the link without opening a browser"},
+                        {.name = "for-tests",
+                         .help = "use free ports and no web UI, print the endpoints, and answer "
+                                 "each fault on stdin with a line of JSON"}},
             .examples = {{{"raftbus demo", "start three nodes"},
                           {"raftbus demo 5 --idle", "start five nodes without generated writes"},
                           {"raftbus demo --port 7438 --no-browser",

@@ -53,10 +53,6 @@ std::vector<std::string> words_for(const Verb& verb, std::size_t place, const st
         case Words::shells:
             return {"bash", "zsh", "fish"};
         case Words::changes:
-            return {"add", "demote", "list", "promote", "remove", "replace", "update"};
-        case Words::key_actions:
-            return {"add",     "grant",  "init",   "list",   "recover",
-                    "refresh", "resume", "revoke", "rotate", "show"};
         case Words::none:
             break;
     }

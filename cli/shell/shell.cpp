@@ -188,6 +188,7 @@ Verb shell_verb() {
                       {"raftbus shell -e 10.0.0.7 -o json", "apply these options to every command"},
                       {"printf 'set a 1\\nget a\\n' | raftbus shell",
                        "run commands from a script"}}},
+        .runs_long = true,
         .run = run_shell};
 }
 
@@ -207,6 +208,7 @@ Verb menu_verb() {
         .examples = {{{"raftbus menu", "open the menu"},
                       {"printf '2 city New York\\n6 city\\n' | raftbus menu",
                        "set a key and read it"}}},
+        .runs_long = true,
         .run = run_menu_verb};
 }
 

@@ -160,7 +160,7 @@ private:
                         grouped(simulation_.cluster().messages())),
             Colour::bold);
         for (const std::string& line :
-             split(aligned(picture_of(simulation_.cluster(), output_.unicode)), '\n'))
+             split(aligned(picture_of(simulation_.cluster(), output_.unicode), columns), '\n'))
             add(line, colour_of_row(line));
         for (const SimNews& news : news_) add(news_line(news), Colour::dim);
         screen_.draw(lines);

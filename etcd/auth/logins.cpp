@@ -51,11 +51,12 @@ Logins::Logins(const LoginOptions& options, std::function<void()> wake,
       warn_(std::move(warn)),
       tokens_(options.token_ttl, options.token_expiry,
               std::bind_front(&Logins::log_old_token, this)),
-      hashed_(std::move(wake)) {}
+      hashed_(std::move(wake)) {
+    thread_.start("raftbus-bcrypt");
+}
 
 void Logins::start_hash(std::string password, std::string setting,
                         std::function<void(std::string)> then) {
-    if (!thread_.running()) thread_.start("raftbus-bcrypt");
     ++unfinished_;
     thread_.post([this, password = std::move(password), setting = std::move(setting),
                   then = std::move(then)]() mutable {

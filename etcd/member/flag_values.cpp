@@ -2,6 +2,7 @@
 #include "etcd/member/flag_values.hpp"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -154,6 +155,9 @@ void FlagValues::set(const Flag& flag, std::string value, std::string where) {
         if (!on) refuse(where, value, "is neither true nor false");
         value = *on ? "true" : "false";
     }
+    if (std::uint64_t number = 0;
+        flag.is_typed() && value.starts_with("0x") && absl::SimpleHexAtoi(value, &number))
+        value = std::to_string(number);
     values_.replace(flag.name, {value, std::move(where), value});
 }
 
@@ -161,6 +165,7 @@ void FlagValues::set(const Flag& flag, std::string value, std::string where) {
 void FlagValues::read_arguments(const std::vector<std::string>& arguments) {
     for (auto next = arguments.begin(); next != arguments.end();) {
         const std::string& argument = *next++;
+        if (argument == "--" && next == arguments.end()) return;
         const std::size_t dashes = argument.find_first_not_of('-');
         if (dashes != 1 && dashes != 2)
             throw Failure(Exit::refused, in_quotes(argument) + " is not a flag",
@@ -215,7 +220,7 @@ void FlagValues::read_yaml(const std::string& path) {
     std::stable_partition(entries.begin(), entries.end(),
                           [](const YamlEntry& one) { return one.section.empty(); });
     for (YamlEntry& entry : entries) {
-        const std::string where = fmt::format("{} in {}, line {},", entry.key, path, entry.line);
+        const std::string where = fmt::format("{} ({}, line {})", entry.key, path, entry.line);
         lower_case_of_key(entry, where);
         if (entry.key == "ca-file" && entry.section.ends_with("-transport-security")) {
             if (!entry.value.empty())

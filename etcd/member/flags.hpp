@@ -23,7 +23,7 @@ struct Flag {
     Use use = Use::ignored;
     std::string_view fallback = {};  // The default.
     // The help of an honoured flag, the advice for a refused one, or the warning for an ignored
-    // switch that is on.
+    // flag whose effect somebody could miss, unless it has its default.
     std::string_view text = {};
     // This option of `raftbus node` takes the value unchanged. translation.cpp converts all others.
     std::string_view option = {};
@@ -53,6 +53,10 @@ inline constexpr Flag kFlags[] = {
      "client URLs in the member list (default: --listen-client-urls)"},
     {"listen-metrics-urls", "URLS", Use::honoured, "", "where to serve only metrics and probes"},
     {"enable-grpc-gateway", "", Use::honoured, "true", "serve JSON as well as gRPC"},
+    {"grpc-keepalive-interval", "TIME", Use::honoured, "2h",
+     "ping a client that is silent for this long; 0 never does"},
+    {"grpc-keepalive-timeout", "TIME", Use::honoured, "20s",
+     "close the connection of a client that does not answer a ping in this time"},
     // ---- the cluster
     {"listen-peer-urls", "URLS", Use::honoured, "http://localhost:2380", "where to serve peers"},
     {"initial-advertise-peer-urls", "URLS", Use::honoured, "http://localhost:2380",
@@ -64,6 +68,7 @@ inline constexpr Flag kFlags[] = {
      "distinguishes new clusters that have the same members"},
     {"force-new-cluster", "", Use::honoured, "false",
      "run raftbus recover first, which removes all other members"},
+    {"max-learners", "N", Use::honoured, "", "maximum number of learners (default: no limit)"},
     {"heartbeat-interval", "MS", Use::honoured, "100", "interval between heartbeats", "heartbeat"},
     {"election-timeout", "MS", Use::honoured, "1000", "minimum election timeout"},
     // ---- limits
@@ -116,8 +121,8 @@ inline constexpr Flag kFlags[] = {
     // ---- users
     {"auth-token", "TYPE,…", Use::honoured, "simple",
      "simple, or jwt with options, of which only ttl has an effect"},
-    {"auth-token-ttl", "SECONDS", Use::honoured, "300", "lifetime of a token", "etcd-token-ttl"},
-    {"bcrypt-cost", "N", Use::honoured, "10", "cost of hashing a password", "etcd-bcrypt-cost"},
+    {"auth-token-ttl", "SECONDS", Use::honoured, "300", "lifetime of a token, up to one year"},
+    {"bcrypt-cost", "N", Use::honoured, "10", "cost of hashing a password, from 4 to 16"},
     // ---- the server log
     {"log-level", "LEVEL", Use::honoured, "info", "debug, info, warn, error, panic or fatal"},
     {"log-format", "FORMAT", Use::honoured, "",
@@ -146,36 +151,47 @@ inline constexpr Flag kFlags[] = {
     {"compaction-batch-limit", "N"},
     {"compaction-sleep-interval", "TIME"},
     {"corrupt-check-time", "TIME"},  // Nodes compare their states every second.
-    {"cors", "ORIGINS"},             // The port refuses all requests of web pages.
+    {"cors", "ORIGINS", Use::ignored, "",
+     "this member refuses all requests of web pages; let a proxy serve them"},
     {"debug", ""},
+    {"discovery-cacert", "FILE"},
+    {"discovery-cert", "FILE"},
+    {"discovery-dial-timeout", "TIME"},
     {"discovery-fallback", "MODE"},
+    {"discovery-insecure-skip-tls-verify", ""},
+    {"discovery-insecure-transport", ""},
+    {"discovery-keepalive-time", "TIME"},
+    {"discovery-keepalive-timeout", "TIME"},
+    {"discovery-key", "FILE"},
+    {"discovery-password", "TEXT"},
     {"discovery-proxy", "URL"},
+    {"discovery-request-timeout", "TIME"},
     {"discovery-srv-name", "NAME"},
+    {"discovery-user", "NAME"},
     {"distributed-tracing-address", "ADDRESS"},
     {"distributed-tracing-instance-id", "ID"},
     {"distributed-tracing-sampling-rate", "N"},
     {"distributed-tracing-service-name", "NAME"},
     {"downgrade-check-time", "TIME"},
-    {"enable-distributed-tracing", ""},
+    {"enable-distributed-tracing", "", Use::ignored, "false",
+     "this member exports no traces; use raftbus trace"},
     {"enable-lease-checkpoint", ""},
     {"enable-lease-checkpoint-persist", ""},
-    {"enable-pprof", ""},
+    {"enable-pprof", "", Use::ignored, "false",
+     "this member does not serve /debug/pprof; use perf or raftbus top"},
     {"enable-v2", "", Use::ignored, "false",
      "this member serves neither version 2 of the API nor its keys; move such clients to version "
      "3"},
     {"feature-gates", "GATES"},
-    {"grpc-keepalive-interval", "TIME"},
-    {"grpc-keepalive-min-time", "TIME"},
-    {"grpc-keepalive-timeout", "TIME"},
+    {"grpc-keepalive-min-time", "TIME"},  // No client is disconnected for frequent pings.
     {"initial-corrupt-check", ""},
     {"initial-election-tick-advance", ""},
     {"log-package-levels", "LEVELS"},
     {"logger", "NAME"},
-    {"max-learners", "N"},
     {"max-snapshots", "N"},
     {"max-wals", "N"},
     {"memory-mlock", ""},
-    {"metrics", "LEVEL"},
+    {"metrics", "LEVEL"},  // The histograms of gRPC are always on.
     {"pre-vote", ""},
     {"proxy-dial-timeout", "MS"},
     {"proxy-failure-wait", "MS"},
@@ -187,9 +203,11 @@ inline constexpr Flag kFlags[] = {
     {"snapshot-catchup-entries", "N"},
     {"snapshot-count", "N"},
     {"socket-reuse-address", ""},
-    {"socket-reuse-port", ""},
+    {"socket-reuse-port", "", Use::ignored, "false",
+     "this member shares no port; stop any other process that listens on its URLs"},
     {"stop-grpc-service-on-defrag", ""},
-    {"strict-reconfig-check", ""},
+    {"strict-reconfig-check", "", Use::ignored, "true",
+     "this member still refuses a change that leaves no quorum; start the missing members first"},
     {"txn-mode-write-with-shared-buffer", ""},
     {"unsafe-no-fsync", ""},
     {"v2-deprecation", "STAGE"},

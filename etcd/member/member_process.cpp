@@ -17,6 +17,7 @@
 #include "etcd/member/first_start.hpp"
 #include "etcd/member/live_quorum.hpp"
 #include "etcd/member/obstacles.hpp"
+#include "etcd/member/recovery_mark.hpp"
 #include "etcd/member/rehearsal_of_listeners.hpp"
 #include "etcd/member/rehearsal_of_tls.hpp"
 #include "etcd/member/switch_from_etcd.hpp"
@@ -152,6 +153,7 @@ NodeId EtcdMemberProcess::prepare_directory(const node::NodeSettings& settings) 
                 throw Failure(*obstacle);
             refuse_unusable_client_urls(member_);
             switch_from_etcd(directory, settings, member_, peer_access(settings), log_);
+            log_.warn("{}", takeover::warning_of_guard_file(directory));
             break;
         case takeover::DirectoryContent::node_data:
             ::chmod(settings.data.c_str(), S_IRWXU);  // An older release has left it readable.
@@ -194,13 +196,10 @@ NodeId EtcdMemberProcess::prepare_identity(const node::NodeSettings& settings) c
     const std::optional<Identity> known = or_refuse(load_identity(*disk));
     const bool unused = known && never_took_part(*disk, *known);
     if (known && !unused) {
-        if (member_.recover) {
-            refuse_recovery_without_data(*disk, *known);
-            refuse_recovery_beside_quorum(inspect(*disk, settings.data, [](auto, auto, auto) {}),
-                                          peer_access(settings), log_);
-        }
-        disk.reset();
-        if (member_.recover) member_.recover(settings.data);
+        if (member_.recover)
+            recover(std::move(disk), *known, settings);
+        else
+            clear_recovery_mark(*disk);
         return known->node;
     }
     if (member_.recover || (settings.expect_existing && !known))
@@ -222,6 +221,19 @@ NodeId EtcdMemberProcess::prepare_identity(const node::NodeSettings& settings) c
     }
     node::expect_saved(save_identity(*disk, identity), settings.data);
     return identity.node;
+}
+
+// The recovery opens the directory itself, so it needs the lock that `disk` holds.
+void EtcdMemberProcess::recover(std::unique_ptr<Disk> disk, const Identity& identity,
+                                const node::NodeSettings& settings) const {
+    refuse_recovery_without_data(*disk, identity);
+    const Inspection own = inspect(*disk, settings.data, [](auto, auto, auto) {});
+    refuse_repeated_recovery(*disk, own);
+    refuse_recovery_beside_quorum(own, peer_access(settings), log_);
+    disk.reset();
+    member_.recover(settings.data);
+    disk = or_refuse(open_posix_disk(settings.data, settings.disk));
+    node::expect_saved(set_recovery_mark(*disk), settings.data);
 }
 
 void EtcdMemberProcess::configure(NodeConfig& config) const {

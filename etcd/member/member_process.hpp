@@ -13,6 +13,7 @@
 #include "node/config/options.hpp"
 #include "node/hooks.hpp"
 #include "node/port.hpp"
+#include "storage/log/identity.hpp"
 
 namespace raftbus::etcd::member {
 
@@ -44,6 +45,8 @@ private:
     PeerAccess peer_access(const node::NodeSettings& settings) const;
     NodeId prepare_directory(const node::NodeSettings& settings) const;
     NodeId prepare_identity(const node::NodeSettings& settings) const;
+    void recover(std::unique_ptr<Disk> disk, const Identity& identity,
+                 const node::NodeSettings& settings) const;
 
     const EtcdMemberSettings& member_;
     spdlog::logger& log_;

@@ -60,7 +60,8 @@ public:
         bridge_.on_output_(connection_);
         return session_.send(std::move(message));
     }
-    // Only a link sends pings, as with libzmq.
+    // Only a link sends pings, as with libzmq. While a ping waits behind other bytes, the other end
+    // sends signs of life (bus/peers/slow_arrivals.hpp).
     void ping() {
         if (!session_.ready()) return;
         session_.ping();
@@ -75,7 +76,7 @@ public:
 private:
     void on_ready() {
         deadline_.reset();
-        if (link_) bridge_.lanes_.relay().send(RelayNote::up, link_);
+        if (link_) bridge_.on_up(link_);
     }
     void on_message(Frames& message) {
         if (link_)
@@ -142,6 +143,7 @@ void PeerBridge::on_note(RelayNote note, std::uint64_t number, Frames& frames) {
         case RelayNote::port_answer:
             if (const auto end = ends_.find(number); end != ends_.end()) end->second->queue(frames);
             return;
+        case RelayNote::accepted:
         case RelayNote::incoming:
         case RelayNote::link_answer:
         case RelayNote::dropped:
@@ -154,8 +156,12 @@ void PeerBridge::on_note(RelayNote note, std::uint64_t number, Frames& frames) {
     CHECK(false, "only the relay sends this note");
 }
 
-std::unique_ptr<LocalEnd> PeerBridge::accept(std::uint64_t connection) {
-    return port_open_ ? std::make_unique<End>(*this, connection, 0) : nullptr;
+std::unique_ptr<LocalEnd> PeerBridge::accept(std::uint64_t connection, int descriptor) {
+    if (!port_open_) return nullptr;
+    Frames frames;
+    append_copy(frames, std::to_string(descriptor));
+    lanes_.relay().send(RelayNote::accepted, connection, frames);
+    return std::make_unique<End>(*this, connection, 0);
 }
 
 std::vector<std::uint64_t> PeerBridge::links_to_dial() const {
@@ -174,11 +180,18 @@ std::unique_ptr<LocalEnd> PeerBridge::dial(std::uint64_t link, std::uint64_t con
     return end;
 }
 
+void PeerBridge::on_up(std::uint64_t link) {
+    links_.at(link).pause = {};
+    lanes_.relay().send(RelayNote::up, link);
+}
+
 void PeerBridge::on_closed(const End& end) {
     ends_.erase(end.connection());
     const auto link = links_.find(end.link());
     if (link == links_.end() || link->second.end != &end) return;
-    link->second = {.dial_at = now_ + options_.reconnect};
+    const Duration pause =
+        std::max(options_.reconnect, std::min(2 * link->second.pause, options_.reconnect_max));
+    link->second = {.dial_at = now_ + pause, .pause = pause};
     lanes_.relay().send(RelayNote::lost, end.link());
 }
 

@@ -39,7 +39,8 @@ public:
     std::optional<Moment> next_due() const;
 
     // Returns the local end for an incoming connection, or null while the node's port is closed.
-    std::unique_ptr<LocalEnd> accept(std::uint64_t connection);
+    // The bus learns the connection's descriptor, to see whether its bytes arrive slowly.
+    std::unique_ptr<LocalEnd> accept(std::uint64_t connection, int descriptor);
     // Returns the links that need a connection now. The relay must call dial() for each of them.
     std::vector<std::uint64_t> links_to_dial() const;
     // Returns the local end for the link's next connection. The attempt fails if it is destroyed.
@@ -50,9 +51,11 @@ private:
     struct Link {
         End* end = nullptr;  // It is null between two connections.
         Moment dial_at;      // The next connection begins then.
+        Duration pause{};    // It doubles with each failed attempt, and is 0 after a success.
     };
 
     void on_note(RelayNote note, std::uint64_t number, Frames& frames);
+    void on_up(std::uint64_t link);
     void on_closed(const End& end);
 
     const LinkOptions options_;

@@ -9,6 +9,7 @@
 
 #include "base/net/sockets.hpp"
 #include "base/os/clock.hpp"
+#include "base/os/memory_limit.hpp"
 #include "base/os/posix_calls.hpp"
 #include "base/os/thread.hpp"
 #include "base/program/interrupt.hpp"
@@ -76,7 +77,7 @@ private:
     // The questions are repeated, because they are lost when the peer hands its port to its node.
     PeerAnswer converse(const std::string& endpoint, const PeerTunnel* tunnel) const try {
         constexpr Duration kRepeatAfter = std::chrono::milliseconds(250);
-        zmq::context_t context;
+        zmq::context_t context = make_zmq_context();
         zmq::socket_t socket(context, zmq::socket_type::dealer);
         socket.set(zmq::sockopt::linger, 0);
         socket.set(zmq::sockopt::maxmsgsize, kSurveyFrameBytesMax);
@@ -103,8 +104,8 @@ private:
             }
         }
         return {Presence::silent, "its port is open, but raftbus does not answer there"};
-    } catch (const zmq::error_t& error) {
-        return {Presence::silent, error.what()};
+    } catch (const std::exception& error) {
+        return {Presence::silent, explain(error)};
     }
 
     // A member that runs no node answers with an empty name.

@@ -15,6 +15,7 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "base/os/thread_limit.hpp"
 #include "bus/peers/inquiry.hpp"
 #include "etcd/member/url_dialer.hpp"
 #include "etcd/switch/state_report.hpp"
@@ -39,7 +40,7 @@ public:
 private:
     void serve(const std::stop_token& stop);
 
-    zmq::context_t context_;
+    zmq::context_t context_ = make_zmq_context();
     zmq::socket_t socket_;  // After the constructor, only the thread uses it.
     std::mutex mutex_;      // It guards `origin_`.
     std::string origin_;

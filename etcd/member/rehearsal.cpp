@@ -173,6 +173,7 @@ private:
                           trial.conversion.state.keys, report.revision, trial.leases, trial.users));
         check_space(trial);
         print_downtime(trial);
+        print("backups", takeover::warning_of_guard_file(directory_));
         check_peers(report);
         if (running)
             warn_of_stale_wal_file();

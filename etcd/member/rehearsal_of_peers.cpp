@@ -32,7 +32,7 @@ Status contact_on_route(const EtcdMemberSettings& settings, const PeerRoute& rou
         if (const Result<bool> loaded = tls.reload(); !loaded) return loaded.error();
     const Result<std::string> answer =
         try_request({route.address, route.transport.unix_socket ? route.socket_name() : ""},
-                    tls.get(), route.host, kEtcdMembersRequest, patience);
+                    tls.current().get(), route.host, kEtcdMembersRequest, patience);
     throw_if_interrupted();
     if (!answer) return answer.error();
     return check_answer_of_peer(*answer, cluster);

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <thread>
 #include <utility>
 
 #include "base/net/sockets.hpp"
@@ -84,14 +83,16 @@ void Relay::redirect(EntranceId id, Route route) {
     entrances_.at(id).route = std::move(route);
 }
 
+// The relay's strand takes the mutex too, so it is not held while the disk works.
 void Relay::close_entrance(EntranceId id) {
-    const std::scoped_lock lock(mutex_);
-    if (const Entrance& entrance = entrances_.at(id); entrance.socket >= 0) {
-        ::epoll_ctl(epoll_, EPOLL_CTL_DEL, entrance.socket, nullptr);
-        ::close(entrance.socket);
-        ::unlink(entrance.path.c_str());
-    }
+    std::unique_lock lock(mutex_);
+    const Entrance entrance = std::move(entrances_.at(id));
     entrances_.erase(id);
+    lock.unlock();
+    if (entrance.socket < 0) return;
+    ::epoll_ctl(epoll_, EPOLL_CTL_DEL, entrance.socket, nullptr);
+    ::close(entrance.socket);
+    ::unlink(entrance.path.c_str());
 }
 
 std::string Relay::trouble_at(EntranceId id) {
@@ -146,9 +147,11 @@ void Relay::take_outgoing(EntranceId id) {
     const auto entrance = entrances_.find(id);
     if (entrance == entrances_.end()) return;
     const int local = sockets_.accept_from(entrance->second.socket);
+    // An entrance stays readable while no descriptor is free, so it rests until the next check.
+    if (local < 0) poll(EPOLL_CTL_MOD, entrance->second.socket, Source::entrance, id, 0);
+    entrance->second.rests = local < 0;
     lock.unlock();
-    // The entrance stays readable. The pause is short, because open connections wait too.
-    if (local < 0) return std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    if (local < 0) return;
     ++last_connection_;
     connect(id, make_socket_end(local));
 }
@@ -165,7 +168,7 @@ void Relay::connect(EntranceId id, std::unique_ptr<LocalEnd> local) {
                                    : Error{"this node has too many TLS connections to peers"};
     if (!socket) return note_trouble(id, socket.error().message);
     net::tune_connection(*socket, kRelayIdle, kRelayProbeEvery);
-    auto stream = std::make_unique<net::Stream>(*socket, client_tls_.get());
+    auto stream = std::make_unique<net::Stream>(*socket, client_tls_.current().get());
     stream->act_as_client(route.host, route.service);
     auto splice =
         std::make_unique<Splice>(std::move(stream), std::move(local), /*connecting=*/true);
@@ -197,7 +200,8 @@ void Relay::take_over(std::unique_ptr<net::Stream> stream) {
     if (connections_.size() >= options_.connections_max)
         return refuse(std::to_string(options_.connections_max) + " connections are open");
     ++last_connection_;
-    std::unique_ptr<LocalEnd> local = wants_service ? nullptr : bridge_.accept(last_connection_);
+    std::unique_ptr<LocalEnd> local =
+        wants_service ? nullptr : bridge_.accept(last_connection_, stream->socket());
     if (!local) {
         const auto socket = net::connect_unix(wants_service ? service->second : options_.target);
         if (!socket) return;  // The target does not exist while the node starts or stops.
@@ -247,7 +251,15 @@ void Relay::close(Connections::iterator connection) {
     connections_.erase(connection);
 }
 
+void Relay::resume_entrances() {
+    const std::scoped_lock lock(mutex_);
+    for (auto& [id, entrance] : entrances_)
+        if (std::exchange(entrance.rests, false))
+            poll(EPOLL_CTL_MOD, entrance.socket, Source::entrance, id, EPOLLIN);
+}
+
 void Relay::on_check() {
+    resume_entrances();
     for (auto next = connections_.begin(); next != connections_.end();) {
         const auto connection = next++;
         const Carried& carried = connection->second;

@@ -77,6 +77,7 @@ private:
         std::string path;
         Route route;
         std::string trouble = {};
+        bool rests = false;  // epoll ignores its socket until the next check.
     };
     struct Carried {
         std::unique_ptr<Splice> splice;
@@ -101,6 +102,7 @@ private:
     void on_reload(const Result<bool>& reloaded) override { options_.on_reload(reloaded); }
 
     void take_outgoing(EntranceId id);
+    void resume_entrances();
     void connect(EntranceId id, std::unique_ptr<LocalEnd> local);
     void advance(std::uint64_t number, Splice::Side side, std::uint32_t events);
     bool is_of_known_host(const net::Stream& stream);

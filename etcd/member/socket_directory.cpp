@@ -54,17 +54,21 @@ SocketDirectory::~SocketDirectory() {
     ::close(descriptor_);
 }
 
+// The directory may belong to the user of an earlier container, who shares the volume's group. Its
+// mode then stays, but the umask keeps the sockets private.
 void SocketDirectory::lock(const std::string& data) {
     descriptor_ = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    const bool is_private = descriptor_ >= 0 && ::fchmod(descriptor_, S_IRWXU) == 0;
-    if (is_private && ::flock(descriptor_, LOCK_EX | LOCK_NB) == 0) return;
+    const bool is_usable =
+        descriptor_ >= 0 && (::fchmod(descriptor_, S_IRWXU) == 0 || errno == EPERM);
+    if (is_usable && ::flock(descriptor_, LOCK_EX | LOCK_NB) == 0) return;
     const bool in_use = errno == EWOULDBLOCK;
     const std::string fault = with_reason("cannot use the directory " + path_);
     if (descriptor_ >= 0) ::close(descriptor_);
     if (in_use)
         throw Failure(Exit::refused, "another process is using the data directory " + data,
                       "stop it, or give this member a directory of its own");
-    throw Failure(Exit::refused, fault, "remove it, or make this user its owner");
+    throw Failure(Exit::refused, fault,
+                  "run raftbus as the owner of the data directory, or run chown -R on it");
 }
 
 // Regular files are not the node's, so they stay.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MPL-2.0
 // socket_directory: the directory with the Unix sockets of `raftbus etcd`.
 //
-// The sockets have no authentication, so only the owner may enter the directory. The process locks
-// it, and empties it at the start and at the end.
+// The sockets have no authentication, so only the member's user may connect to them. The process
+// locks the directory, and empties it at the start and at the end.
 #pragma once
 
 #include <string>

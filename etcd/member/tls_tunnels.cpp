@@ -58,7 +58,8 @@ public:
     Tunnel(Tunnel&&) = delete;
     ~Tunnel() override {
         owner_.relay_.close_entrance(entrance_);
-        owner_.release(peer_);
+        if (owner_.serves_tools_ && peer_)
+            owner_.socket_files_.post(std::bind_front(&TlsTunnels::release, &owner_, peer_));
     }
 
     std::string endpoint() const override { return path_.empty() ? "" : "ipc://" + path_; }
@@ -86,6 +87,7 @@ TlsTunnels::TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory
                 "choose another address with --listen-peer-urls");
         log.info("serving peers on {}", url.text());
     }
+    if (serves_tools_) socket_files_.start("raftbus-sockets");
     or_refuse(relay_.start(*pool_));
 }
 
@@ -98,17 +100,17 @@ Result<std::unique_ptr<PeerTunnel>> TlsTunnels::open(NodeId peer, const PeerRout
     const Relay::Route route{
         {to_peer.address, to_peer.transport.unix_socket ? to_peer.socket_name() : ""},
         to_peer.host};
-    const std::scoped_lock lock(mutex_);
     const std::string path = peer ? "" : sockets_.path_of(fmt::format("link-{}", ++last_tunnel_));
     const auto entrance = relay_.open_entrance(path, route);
     if (!entrance) return entrance.error();
-    ++tools_[peer].tunnels;
-    if (peer && serves_tools_) offer_to_tools(peer, route);
+    if (serves_tools_ && peer)
+        socket_files_.post([this, peer, route] { offer_to_tools(peer, route); });
     return std::unique_ptr<PeerTunnel>(std::make_unique<Tunnel>(*this, peer, *entrance, path));
 }
 
 // The tools follow the newest tunnel. A link must work even if their sockets cannot be created.
 void TlsTunnels::offer_to_tools(NodeId peer, Relay::Route route) {
+    ++tools_[peer].tunnels;
     auto& entrances = tools_[peer].by_kind;
     for (const std::string_view kind : kToolSockets) {
         route.service = service_of(kind);
@@ -120,7 +122,6 @@ void TlsTunnels::offer_to_tools(NodeId peer, Relay::Route route) {
 }
 
 void TlsTunnels::release(NodeId peer) {
-    const std::scoped_lock lock(mutex_);
     ToolEntrances& tools = tools_.at(peer);
     if (--tools.tunnels > 0) return;
     for (const auto& [kind, entrance] : tools.by_kind) relay_.close_entrance(entrance);

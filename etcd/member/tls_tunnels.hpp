@@ -8,8 +8,9 @@
 
 #include <spdlog/logger.h>
 
-#include <mutex>
+#include <atomic>
 
+#include "base/os/task_threads.hpp"
 #include "bus/peers/dialer.hpp"
 #include "etcd/member/member_settings.hpp"
 #include "etcd/member/relay.hpp"
@@ -26,6 +27,8 @@ public:
     // outlive this object, which must outlive its tunnels. Throws Failure{refused}.
     TlsTunnels(const EtcdMemberSettings& settings, const SocketDirectory& sockets,
                spdlog::logger& log);
+    TlsTunnels(TlsTunnels&&) = delete;
+    ~TlsTunnels() { socket_files_.finish(); }
 
     // A tunnel to node 0 has a Unix socket, and none for the tools.
     Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& to_peer);
@@ -51,9 +54,11 @@ private:
     const bool serves_tools_;
     const std::shared_ptr<StrandPool> pool_ = std::make_shared<StrandPool>();
     Relay relay_;
-    std::mutex mutex_;  // It guards the remaining members.
+    std::atomic<std::uint64_t> last_tunnel_ = 0;
+    // The node's main strand opens and closes tunnels, and must not wait for the disk. This thread
+    // therefore creates and removes the sockets for the tools, and only it uses `tools_`.
     std::map<NodeId, ToolEntrances> tools_;
-    std::uint64_t last_tunnel_ = 0;
+    TaskThreads socket_files_;
 };
 
 }  // namespace raftbus::etcd::member

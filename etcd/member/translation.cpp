@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "etcd/member/translation.hpp"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
@@ -15,6 +16,7 @@
 #include "base/program/failure.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "etcd/member/damaged_member.hpp"
+#include "etcd/member/go_duration.hpp"
 #include "etcd/member/trials.hpp"
 #include "etcd/services/cluster/cluster.hpp"
 #include "messages/peers/member_advice.hpp"
@@ -111,6 +113,14 @@ net::TlsPolicy::Version tls_version_in(const Setting& setting) {
     return net::TlsPolicy::Version::v1_3;
 }
 
+// Returns the range of an option of `raftbus node`.
+template <class Kind>
+const Kind& kind_of_option(node::node_config::Name option) {
+    return std::get<Kind>(
+        std::ranges::find(node::node_config::kRows, option.text, &node::node_config::Row::name)
+            ->kind);
+}
+
 class FlagTranslator {
 public:
     explicit FlagTranslator(const FlagValues& flags) : flags_(flags) {
@@ -126,9 +136,11 @@ public:
         read_peer_urls();
         member_.server.translator.peer_schemes = member_.peer_schemes();
         read_tokens();
+        read_bcrypt_cost();
         read_limits();
         read_quota();
         read_progress_interval();
+        read_keepalive();
         read_retention();
         read_timeouts();
         read_logging();
@@ -192,7 +204,7 @@ private:
             const Setting setting = flags_.setting_of(flag);
             if (flag.use == Use::refused && setting.value != flag.fallback)
                 refuse(setting, "is not supported", std::string(flag.text));
-            if (flag.use == Use::ignored && !flag.text.empty() && setting.value == "true")
+            if (flag.use == Use::ignored && !flag.text.empty() && setting.value != flag.fallback)
                 member_.warnings.push_back(fmt::format("{}: {}", setting.where, flag.text));
             else if (flag.use == Use::ignored && flags_.given(flag))
                 ignored.push_back(fmt::format("--{}", flag.name));
@@ -279,9 +291,8 @@ private:
         constexpr std::uint64_t kYearsMax = 1'000;
         constexpr std::chrono::days kYear(365);
         const Setting validity = flags_["self-signed-cert-validity"];
-        const std::uint64_t years = count_of(validity);
-        if (years == 0 || years > kYearsMax)
-            refuse(validity, fmt::format("must be from 1 to {} years", kYearsMax));
+        if (count_of(validity) == 0) refuse(validity, "must be at least 1 year");
+        const std::uint64_t years = count_up_to(validity, kYearsMax);
         const auto directory = std::filesystem::path(member_.directory) / "fixtures" / side;
         const AutomaticCertificate wanted{
             directory / "cert.pem",
@@ -469,31 +480,74 @@ private:
                 !parameters.emplace(item.substr(0, equals), item.substr(equals + 1)).second)
                 refuse(setting, "has an option that is repeated, or is not NAME=VALUE", next);
         }
-        if (items.front() == "simple") return;
-        const std::string ttl = parameters["ttl"].empty() ? "5m" : parameters["ttl"];
-        options_.replace(node::node_config::Name("etcd-token-ttl").text,
-                         {ttl, "the ttl of " + setting.where, ttl});
+        if (items.front() == "simple")
+            return set_option("etcd-token-ttl", "auth-token-ttl",
+                              token_ttl_in(flags_["auth-token-ttl"]));
+        const std::string given = parameters["ttl"].empty() ? "0" : parameters["ttl"];
+        const std::string where = "the ttl of " + setting.where;
+        const std::string ttl = token_ttl_in({given, where, given});
+        options_.replace(node::node_config::Name("etcd-token-ttl").text, {ttl, where, ttl});
         member_.server.logins.token_expiry = etcd::Tokens::Expiry::after_issue;
         member_.notes.emplace_back(
             "members sign tokens with keys of their own, so the key files of --auth-token are not "
             "read, and JWTs of other issuers are not accepted");
     }
 
-    // A higher limit than the node has is not a reason to refuse the start.
-    std::uint64_t limit_in(FlagName flag, std::string_view tunable) {
-        const Setting setting = flags_[flag];
-        const std::uint64_t wanted = count_of(setting), most = find_tunable(tunable)->most;
-        if (wanted == 0) refuse(setting, "must be at least 1");
+    // As in etcd, zero selects the default.
+    std::string token_ttl_in(const Setting& setting) {
+        const Duration most = kind_of_option<node::node_config::Time>("etcd-token-ttl").most;
+        const auto wanted =
+            std::chrono::ceil<std::chrono::milliseconds>(go_duration_of(setting, 1s));
+        if (wanted == 0s) return "5m";
+        if (wanted <= most) return fmt::format("{}ms", wanted.count());
+        const std::string days = fmt::format("{}d", most / 24h);
+        warn_of_replacement(setting, "exceeds the maximum", days);
+        return days;
+    }
+
+    // As in etcd, a cost that bcrypt does not have selects the default.
+    void read_bcrypt_cost() {
+        constexpr std::uint64_t kCostMaxOfBcrypt = 31;
+        const auto& range = kind_of_option<node::node_config::Count>("etcd-bcrypt-cost");
+        const Setting setting = flags_["bcrypt-cost"];
+        const std::uint64_t wanted = count_of(setting);
+        const std::uint64_t cost = wanted < range.least || wanted > kCostMaxOfBcrypt
+                                       ? default_instead_of("bcrypt-cost")
+                                       : count_up_to(setting, range.most);
+        set_option("etcd-bcrypt-cost", "bcrypt-cost", std::to_string(cost));
+    }
+
+    // A value that etcd accepts is not a reason to refuse the start.
+    void warn_of_replacement(const Setting& setting, std::string_view reason,
+                             std::string_view applied) {
+        member_.warnings.push_back(
+            fmt::format("{} {} {}, so {} applies", setting.where, setting.value, reason, applied));
+    }
+
+    std::uint64_t count_up_to(const Setting& setting, std::uint64_t most) {
+        const std::uint64_t wanted = count_of(setting);
         if (wanted > most)
-            member_.warnings.push_back(fmt::format("{} {} exceeds the maximum, so {} applies",
-                                                   setting.where, wanted, most));
+            warn_of_replacement(setting, "exceeds the maximum", std::to_string(most));
         return std::min(wanted, most);
+    }
+
+    std::uint64_t default_instead_of(FlagName flag) {
+        const std::string fallback(find_flag(flag.text)->fallback);
+        warn_of_replacement(flags_[flag], "is not usable", fallback);
+        return std::stoull(fallback);
+    }
+
+    std::uint64_t limit_in(FlagName flag, std::string_view tunable) {
+        const std::uint64_t limit = count_up_to(flags_[flag], find_tunable(tunable)->most);
+        return limit > 0 ? limit : default_instead_of(flag);
     }
 
     void read_limits() {
         member_.server.translator.request_bytes_max =
             limit_in("max-request-bytes", "value-bytes-max");
         member_.server.translator.txn_ops_max = limit_in("max-txn-ops", "txn-parts-max");
+        if (flags_.given("max-learners"))
+            member_.server.translator.learners_max = count_of(flags_["max-learners"]);
         set_option("value-bytes-max", "max-request-bytes",
                    std::to_string(member_.server.translator.request_bytes_max));
     }
@@ -511,15 +565,24 @@ private:
             std::min(bytes_of(flags_["quota-backend-bytes"]), etcd::BackendQuota::kBytesMax);
     }
 
-    // etcd's configuration file has a number of nanoseconds.
+    // Returns zero for a flag that is off. etcd's configuration file has a number of nanoseconds.
+    Duration interval_in(FlagName flag) const {
+        if (is_unset_or_negative(flag)) return 0s;
+        return std::chrono::ceil<Duration>(go_duration_of(flags_[flag], 1ns));
+    }
+
+    // As in etcd, pings need both flags.
+    void read_keepalive() {
+        const Duration interval = interval_in("grpc-keepalive-interval");
+        const Duration timeout = interval_in("grpc-keepalive-timeout");
+        if (timeout > 0s) member_.server.keepalive = {interval, timeout};
+    }
+
     void read_progress_interval() {
         constexpr Duration kLeast = 100ms, kMost = 10min;
-        if (is_unset_or_negative("watch-progress-notify-interval")) return;
         const Setting setting = flags_["watch-progress-notify-interval"];
-        const bool has_unit = setting.value.find_first_not_of("0123456789") != std::string::npos;
-        const Duration wanted =
-            has_unit ? duration_of(setting, 1s) : Duration(count_of(setting) / 1'000);
-        if (wanted == 0s && (has_unit || count_of(setting) == 0)) return;
+        const Duration wanted = interval_in("watch-progress-notify-interval");
+        if (wanted == 0s) return;
         member_.server.translator.progress_interval = std::clamp(wanted, kLeast, kMost);
         if (member_.server.translator.progress_interval != wanted)
             member_.warnings.push_back(fmt::format("{} is not from 100ms to 10m, so {} applies",
@@ -546,11 +609,21 @@ private:
         const Setting mode = flags_["auto-compaction-mode"];
         const Setting amount = flags_["auto-compaction-retention"];
         if (mode.value == "revision")
-            member_.server.retention.revisions = count_of(amount);
+            member_.server.retention.revisions = revisions_in(amount);
         else if (mode.value == "periodic")
-            member_.server.retention.time = duration_of(amount, 1h);
+            member_.server.retention.time = std::chrono::ceil<Duration>(go_duration_of(amount, 1h));
         else
             refuse(mode, "is neither periodic nor revision");
+    }
+
+    // etcd takes the nanoseconds of a duration for the number of revisions.
+    std::uint64_t revisions_in(const Setting& amount) {
+        if (std::ranges::all_of(amount.value, absl::ascii_isdigit)) return count_of(amount);
+        const auto revisions = static_cast<std::uint64_t>(go_duration_of(amount, 1ns).count());
+        member_.warnings.push_back(fmt::format(
+            "as in etcd, {} {} keeps {} revisions; for a time, set --auto-compaction-mode periodic",
+            amount.where, amount.value, revisions));
+        return revisions;
     }
 
     // etcd draws each timeout from one to two times the flag.
@@ -577,7 +650,9 @@ private:
                    choice_in(flags_["log-level"], {{"debug", "debug"},
                                                    {"info", "info"},
                                                    {"warn", "warning"},
+                                                   {"warning", "warning"},
                                                    {"error", "error"},
+                                                   {"dpanic", "error"},
                                                    {"panic", "error"},
                                                    {"fatal", "error"}}));
         if (flags_.given("log-format"))
@@ -618,7 +693,8 @@ private:
 
     static std::string choice_in(const Setting& setting,
                                  const std::map<std::string, std::string>& choices) {
-        if (const auto found = choices.find(setting.value); found != choices.end())
+        if (const auto found = choices.find(absl::AsciiStrToLower(setting.value));
+            found != choices.end())
             return found->second;
         refuse(setting,
                fmt::format("must be one of {}", fmt::join(std::views::keys(choices), ", ")));

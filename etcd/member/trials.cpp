@@ -31,12 +31,14 @@ Status try_handshake(const net::TlsFiles& server, const net::TlsFiles& client,
         client_tls(client, net::TlsRole::relay_client);
     for (net::TlsContext* const tls : {&server_tls, &client_tls}) {
         if (const Result<bool> loaded = tls->reload(); !loaded) return loaded.error();
-        SSL_CTX_set_quiet_shutdown(tls->get(), 1);  // A write to the closed side raises SIGPIPE.
+        // A write to the closed side raises SIGPIPE.
+        SSL_CTX_set_quiet_shutdown(tls->current().get(), 1);
     }
     std::array<int, 2> sockets{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, sockets.data()) != 0)
         return Error{std::strerror(errno)};
-    net::Stream accepting(sockets[0], server_tls.get()), connecting(sockets[1], client_tls.get());
+    net::Stream accepting(sockets[0], server_tls.current().get()),
+        connecting(sockets[1], client_tls.current().get());
     connecting.act_as_client(host, {});
     for (int flight = 0; flight < kFlightsMax; ++flight) {
         const std::ptrdiff_t connected = connecting.shake_hands();

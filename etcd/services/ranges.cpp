@@ -109,7 +109,8 @@ private:
             stops_at_limit() ? request_.limit - selection_.count() : kPageKeysMax;
         client::Scan scan = scan_of(rest_.key, rest_.range_end);
         scan.limit = native_number(std::min(wanted, page_keys_max()));
-        scan.keys_only = !selection_.needs_values();
+        scan.keys_only = hooks_.checksums || !selection_.needs_values();
+        scan.with_crc = hooks_.checksums;
         scan.reverse = selection_.reversed();
         ask(scan, &RangeRead::on_page);
     }

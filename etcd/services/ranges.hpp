@@ -31,6 +31,8 @@ struct RangeHooks {
     bool pinned = false;
     // The read is all that the call does, so the call may be refused under overload.
     bool refusable = false;
+    // For `on_keys`, each value of a range is replaced by an encoded ValueChecksum.
+    bool checksums = false;
 };
 
 // Passes the response to `then`, or finishes the exchange with an error.

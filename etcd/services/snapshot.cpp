@@ -4,17 +4,21 @@
 #include <absl/container/btree_map.h>
 
 #include <algorithm>
-#include <vector>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
 
+#include "base/check.hpp"
+#include "base/fnv.hpp"
 #include "etcd/database/accounts.hpp"
 #include "etcd/database/database_writer.hpp"
 #include "etcd/database/sha256.hpp"
 #include "etcd/services/auth.hpp"
 #include "etcd/services/keys.hpp"
-#include "etcd/services/revision_pin.hpp"
-#include "etcd/services/revision_window.hpp"
 #include "etcd/translator/exchange.hpp"
 #include "etcd/translator/failures.hpp"
+#include "storage/kv/view/view_records.hpp"
 
 namespace raftbus::etcd {
 namespace {
@@ -30,68 +34,97 @@ struct SnapshotResponse {
     }
 };
 
-// The start of the file depends on its end, so the stream makes two passes: the first one measures
-// the file, and the second one sends it. A pass scans the keys without their values into a window,
-// which sorts them; if they exceed the port's budget, it scans them again for each further window.
-// Only the second pass reads values, and it reuses a window that has all keys. Each step handles
-// one page of keys or leases, and waits for the reader and for that budget. The waiting functions
-// keep the stream alive.
+// Closes a view of the node when its call has ended, also if the call ends before the node has
+// named the view. Invariant: each view is closed at most once.
+class ViewCloser {
+public:
+    explicit ViewCloser(NativeClient& native) : native_(native) {}
+
+    void on_reply(const ValueView& reply) {
+        view_ = reply[Field::view].number();
+        if (ended_) end();
+    }
+    void end() {
+        ended_ = true;
+        if (view_ == 0) return;
+        native_.send({}, client::Backup{.view = std::exchange(view_, 0), .close = true},
+                     [](const ValueView&) {});
+    }
+
+private:
+    NativeClient& native_;
+    std::uint64_t view_ = 0;  // It is 0 unless the view is open.
+    bool ended_ = false;
+};
+
+// The node freezes its state, and sorts the keys by revision. The start of the file depends on its
+// end, so the stream makes two passes over that view: the first one measures the file without the
+// values, and the second one sends it. Each step handles one piece of the view or one page of
+// leases. The waiting functions keep the stream alive.
 class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
 public:
     explicit SnapshotStream(Exchange& exchange)
         : exchange_(exchange),
-          memory_(exchange.translator().budget()),
-          window_memory_(exchange.translator().budget()) {}
+          closer_(std::make_shared<ViewCloser>(exchange.translator().native())),
+          memory_(exchange.translator().budget()) {}
 
     // Only root may list the users, so this request also authorizes the call.
     void start() {
         exchange_.ask(client::Keys{}, [self = shared_from_this()](const ValueView&) {
-            self->choose_revision(self->is_leaderless());
+            self->catch_up(self->is_leaderless());
         });
     }
 
 private:
-    static constexpr std::uint64_t kPageItems = 4'096;
-    // A page waits in memory until its reader takes it, so pages of large values have fewer keys.
-    static constexpr std::uint64_t kPageBytes = 1 << 20;
-    static constexpr std::uint64_t kWindowBytesMin = 1 << 20;
+    static constexpr std::uint64_t kPageLeases = 4'096;
     static constexpr std::size_t kBlobBytes = 32 << 10;
     // The file is hashed and sent in parts that are still in the CPU's cache.
     static constexpr std::size_t kSendBytes = 4 * kBlobBytes;
     static constexpr std::uint64_t kLeaseBytes = 32;  // The memory of one lease.
-    static constexpr std::int64_t kTtlOfEndedLease = 1;
     static constexpr Duration kLeaderPoll = std::chrono::milliseconds(100);
 
     using Step = void (SnapshotStream::*)();
-    using Handler = void (SnapshotStream::*)(const ValueView&);
 
-    // A scan of all keys that returns one of them, and thereby pins the others.
-    static client::Scan pinning_scan(bool local) {
-        return {.keys = client::Prefix{},
-                .limit = 1,
-                .keys_only = true,
-                .consistency = local_if(local),
-                .with_version = true,
-                .pin = true};
+    // What is due to expire gets one second, because etcd has no shorter TTL.
+    static std::int64_t seconds_in(std::uint64_t ttl_ms) {
+        constexpr std::uint64_t kMsPerSecond = 1'000;
+        return std::max<std::int64_t>(
+            static_cast<std::int64_t>((ttl_ms + kMsPerSecond - 1) / kMsPerSecond), 1);
+    }
+
+    // In etcd, only a lease makes a key expire, so a key with a TTL of its own gets a lease. Both
+    // passes compute the same positive id.
+    static std::uint64_t lease_of(const ViewedKey& key) {
+        constexpr std::uint64_t kFirstId = std::uint64_t{1} << 62;
+        return key.left_ms ? kFirstId + (fnv1a(key.key) ^ key.revision) % kFirstId : key.lease;
+    }
+
+    static KeyView key_of(const ViewedKey& key) {
+        return {.key = key.key,
+                .create_revision = static_cast<std::int64_t>(key.created),
+                .mod_revision = static_cast<std::int64_t>(key.revision),
+                .version = static_cast<std::int64_t>(key.version),
+                .value = key.value,
+                .lease = static_cast<std::int64_t>(lease_of(key))};
     }
 
     bool is_leaderless() const {
         return exchange_.translator().view().leaderless_for().has_value();
     }
 
-    // Without a leader, the node's own revision is chosen.
-    void choose_revision(bool local) {
+    // After this read, the node has all acknowledged writes. Without a leader, the snapshot has
+    // what the node has applied.
+    void catch_up(bool local) {
         awaits_quorum_ = !local;
-        exchange_.try_to(pinning_scan(local),
-                         [self = shared_from_this(), local](const ValueView& reply) {
-                             if (!local && !std::exchange(self->awaits_quorum_, false)) return;
-                             if (succeeded(reply))
-                                 return self->on_revision(revision_in(reply, Field::at).value);
-                             const bool no_quorum = failed_with(reply, ErrorCode::no_leader) ||
-                                                    failed_with(reply, ErrorCode::timeout);
-                             if (no_quorum && !local) return self->choose_revision(/*local=*/true);
-                             self->exchange_.finish(status_of(reply));
-                         });
+        const client::Scan no_keys{.keys = client::Range{"", ""}, .consistency = local_if(local)};
+        exchange_.try_to(no_keys, [self = shared_from_this(), local](const ValueView& reply) {
+            if (!local && !std::exchange(self->awaits_quorum_, false)) return;
+            if (succeeded(reply)) return self->open_view();
+            const bool no_quorum =
+                failed_with(reply, ErrorCode::no_leader) || failed_with(reply, ErrorCode::timeout);
+            if (no_quorum && !local) return self->catch_up(/*local=*/true);
+            self->exchange_.finish(status_of(reply));
+        });
         if (!local) watch_leader();
     }
 
@@ -101,182 +134,127 @@ private:
         exchange_.run_after(kLeaderPoll, [weak = weak_from_this()] {
             const auto self = weak.lock();
             if (!self || !self->awaits_quorum_) return;
-            if (self->is_leaderless()) return self->choose_revision(/*local=*/true);
+            if (self->is_leaderless()) return self->catch_up(/*local=*/true);
             self->watch_leader();
         });
     }
 
-    void on_revision(std::uint64_t revision) {
-        revision_ = revision;
+    // ---- reading the view
+
+    void open_view() {
         exchange_.allow_long_work();
-        const Bytes zero(1, '\0');
-        pin_ = RevisionPin::start(exchange_, {static_cast<std::int64_t>(revision), zero, zero});
-        exchange_.ask(client::Keys{}, [self = shared_from_this()](const ValueView& reply) {
-            self->auth_ = database::records_of(accounts_in(reply));
-            self->ask_leases();
-        });
+        exchange_.on_failure = [closer = closer_] { closer->end(); };
+        exchange_.try_to(
+            client::Backup{.view_prefix = "", .by_revision = true, .keys_only = true},
+            [self = shared_from_this()](const ValueView& reply) { self->on_view(reply); },
+            [closer = closer_](const ValueView& reply) { closer->on_reply(reply); });
+    }
+    void on_view(const ValueView& reply) {
+        if (!succeeded(reply)) return fail(reply);
+        view_ = reply[Field::view].number();
+        revision_ = revision_in(reply).value;
+        writer_ =
+            std::make_unique<database::DatabaseWriter>(revision_, database::WriterMode::measure);
+        on_piece(reply);
     }
 
-    void ask(NativeRequest request, Handler handler) {
-        exchange_.try_to(std::move(request),
-                         [self = shared_from_this(), handler](const ValueView& reply) {
-                             if (succeeded(reply)) return (*self.*handler)(reply);
-                             self->exchange_.finish(status_of_pinned_read(reply));
+    void ask_piece() {
+        exchange_.try_to(client::Backup{.offset = offset_, .view = view_, .keys_only = !layout_},
+                         [self = shared_from_this()](const ValueView& reply) {
+                             succeeded(reply) ? self->on_piece(reply) : self->fail(reply);
                          });
+    }
+    void on_piece(const ValueView& reply) {
+        const std::string_view records = reply[Field::records].text();
+        const bool whole = layout_ ? write_records(records) : measure_records(records);
+        CHECK(whole, "the node sends whole records");
+        if (!charge_leases() || !send_finished()) return;
+        offset_ = reply[Field::next].number();
+        if (!reply[Field::more].is_true()) return next(&SnapshotStream::write_leases);
+        // The first pass sends nothing, so it needs no room for responses.
+        layout_ ? next(&SnapshotStream::ask_piece) : ask_piece();
+    }
+
+    // etcd's own error for a lack of space would suggest a compaction, which does not help here.
+    void fail(const ValueView& reply) {
+        if (failed_with(reply, ErrorCode::no_space))
+            return exchange_.finish(own_error(
+                Code::resource_exhausted,
+                "cannot make the snapshot: " + std::string(reply[Field::message].text())));
+        if (failed_with(reply, ErrorCode::bad_request))
+            return exchange_.finish(
+                own_error(Code::deadline_exceeded,
+                          "the node has discarded the snapshot, because it was not read for too "
+                          "long: repeat the call"));
+        exchange_.finish(status_of(reply));
     }
 
     // Runs the step in a later turn, once the reader has caught up and the budget has room.
     void next(Step step) {
         const auto self = shared_from_this();
-        pin_->note_progress();
         exchange_.leave_lists();
         exchange_.run_after(
             {}, [self, step] { self->exchange_.await_room([self, step] { (*self.*step)(); }); });
     }
 
-    // ---- reading the leases
+    // ---- one pass
 
-    void ask_leases() {
-        const std::uint64_t after = leases_.empty() ? 0 : leases_.rbegin()->first;
-        ask(client::ListLeases{.after = after,
-                               .limit = kPageItems,
-                               .all_ids = true,
-                               .consistency = client::Consistency::local},
-            &SnapshotStream::on_leases);
+    bool measure_records(std::string_view records) {
+        const auto measure_key = [this](const ViewedKey& key) {
+            if (key.left_ms) leases_.try_emplace(lease_of(key), seconds_in(*key.left_ms));
+            writer_->measure_key(static_cast<std::int64_t>(key.revision),
+                                 database::record_bytes(key_of(key), key.value_bytes));
+        };
+        const auto keep_lease = [this](const ViewedLease& lease) {
+            leases_[lease.id] = seconds_in(lease.left_ms == 0 ? 0 : lease.ttl_ms);
+        };
+        return each_view_record(records, /*keys_only=*/true, measure_key, keep_lease);
     }
-    void on_leases(const ValueView& reply) {
-        constexpr std::int64_t kMsPerSecond = 1'000;
-        for (const ValueView& lease : reply[Field::leases].list())
-            leases_.emplace(lease[Field::lease].number(),
-                            (signed_in(lease[Field::ttl_ms]) + kMsPerSecond - 1) / kMsPerSecond);
-        if (!charge_leases()) return;
-        reply[Field::more].is_true() ? next(&SnapshotStream::ask_leases) : begin_pass();
+    bool write_records(std::string_view records) {
+        const auto write_key = [this](const ViewedKey& key) {
+            writer_->add_key(key_of(key));
+            if (writer_->finished_bytes() >= kSendBytes) send_finished();
+        };
+        return each_view_record(records, /*keys_only=*/false, write_key, [](const ViewedLease&) {});
     }
     // Returns false if the call has ended, because too many snapshots hold their leases.
     bool charge_leases() {
+        const std::uint64_t before = memory_.bytes();
         memory_.set(leases_.size() * kLeaseBytes);
-        if (memory_.bytes() > Budget::kSmallBytes &&
+        if (memory_.bytes() > std::max<std::uint64_t>(before, Budget::kSmallBytes) &&
             exchange_.translator().budget().full(Pool::calls))
             exchange_.finish(too_many_requests());
         return exchange_.open();
     }
 
-    // ---- one pass
-
-    void begin_pass() {
-        writer_ = std::make_unique<database::DatabaseWriter>(
-            revision_, layout_ ? database::WriterMode::write : database::WriterMode::measure);
-        last_lease_ = 0;
-        layout_&& window_.has_all_keys() ? use_window() : fill_window({});
-    }
-
-    void fill_window(RevisionWindow::Place start) {
-        window_ = RevisionWindow(std::move(start));
-        next_key_.clear();
-        next(&SnapshotStream::ask_sizes);
-    }
-    void ask_sizes() {
-        ask(client::Scan{.keys = client::Range{next_key_},
-                         .limit = kPageItems,
-                         .keys_only = true,
-                         .consistency = client::Consistency::local,
-                         .as_of = LogIndex(revision_),
-                         .with_version = true,
-                         .pin = true,
-                         .with_size = true},
-            &SnapshotStream::on_sizes);
-    }
-    void on_sizes(const ValueView& reply) {
-        constexpr int kSizePosition = 6;
-        const std::span<const ValueView> items = reply[Field::items].list();
-        for (const ValueView& item : items) {
-            const KeyView key = key_value_of<std::string_view>(item);
-            note_lease_of(key);
-            window_.offer({key.mod_revision, Bytes(key.key)},
-                          database::record_bytes(key, item[kSizePosition].number()));
-        }
-        if (!items.empty()) next_key_ = Bytes(items.back()[0].text()) + '\0';
-        charge_window();
-        if (!charge_leases()) return;
-        reply[Field::more].is_true() ? next(&SnapshotStream::ask_sizes) : use_window();
-    }
-    // A slow reader holds the window for a long time, so it must leave room for other calls.
-    void charge_window() {
-        const Budget& budget = exchange_.translator().budget();
-        const std::uint64_t others = budget.used(Pool::calls) - window_memory_.bytes();
-        const std::uint64_t room = budget.share() / 2 - std::min(others, budget.share() / 2);
-        window_.shrink_to(std::max(room, kWindowBytesMin));
-        window_memory_.set(window_.memory());
-    }
-    // The leases were listed after the revision. A key whose lease had ended by then gets a lease
-    // that expires at once, because etcd would otherwise keep the key for ever.
-    void note_lease_of(const KeyView& key) {
-        if (key.lease != 0)
-            leases_.try_emplace(static_cast<std::uint64_t>(key.lease), kTtlOfEndedLease);
-    }
-
-    void use_window() {
-        record_ = window_.records().begin();
-        continue_window();
-    }
-    void continue_window() {
-        if (record_ != window_.records().end())
-            return next(layout_ ? &SnapshotStream::ask_values : &SnapshotStream::measure_keys);
-        window_.end() ? fill_window(*window_.end()) : next(&SnapshotStream::write_leases);
-    }
-    void measure_keys() {
-        for (std::uint64_t count = 0; record_ != window_.records().end() && count < kPageItems;
-             ++record_, ++count)
-            writer_->measure_key(record_->first.revision, record_->second);
-        continue_window();
-    }
-    void ask_values() {
-        std::vector<std::string_view> keys;
-        std::uint64_t bytes = 0;
-        for (auto record = record_; record != window_.records().end(); ++record) {
-            keys.push_back(record->first.key);
-            bytes += record->second;
-            if (keys.size() == client::kListItemsMax || bytes >= kPageBytes) break;
-        }
-        const client::Get options{.key = {},
-                                  .consistency = client::Consistency::local,
-                                  .as_of = LogIndex(revision_),
-                                  .with_version = true,
-                                  .pin = true};
-        ask(client::GetMany{keys, options}, &SnapshotStream::on_values);
-    }
-    // The reply may have only the first of the keys.
-    void on_values(const ValueView& reply) {
-        for (const ValueView& item : reply[Field::items].list()) {
-            const KeyView key = key_value_of<std::string_view>(item);
-            if (key.mod_revision != record_->first.revision) return fail_as_changed();
-            writer_->add_key(key);
-            ++record_;
-            if (writer_->finished_bytes() >= kSendBytes && !send_finished()) return;
-        }
-        if (send_finished()) continue_window();
-    }
-
     void write_leases() {
         auto lease = leases_.upper_bound(last_lease_);
-        for (std::uint64_t count = 0; lease != leases_.end() && count < kPageItems;
+        for (std::uint64_t count = 0; lease != leases_.end() && count < kPageLeases;
              ++lease, ++count) {
             writer_->add_lease({static_cast<std::int64_t>(lease->first), lease->second});
             last_lease_ = lease->first;
         }
-        if (lease == leases_.end()) return end_pass();
+        if (lease == leases_.end()) return layout_ ? end_second_pass() : ask_accounts();
         if (send_finished()) next(&SnapshotStream::write_leases);
     }
 
-    void end_pass() {
+    void ask_accounts() {
+        exchange_.ask(client::Keys{}, [self = shared_from_this()](const ValueView& reply) {
+            self->auth_ = database::records_of(accounts_in(reply));
+            self->end_first_pass();
+        });
+    }
+    void end_first_pass() {
+        layout_ = writer_->finish(auth_);
+        remaining_bytes_ = layout_->pages * database::BoltWriter::kPageBytes;
+        writer_ = std::make_unique<database::DatabaseWriter>(revision_);
+        offset_ = last_lease_ = 0;
+        if (send(database::BoltWriter::head(*layout_))) next(&SnapshotStream::ask_piece);
+    }
+    void end_second_pass() {
+        closer_->end();
         const database::BoltLayout layout = writer_->finish(auth_);
-        if (!layout_) {
-            layout_ = layout;
-            remaining_bytes_ = layout.pages * database::BoltWriter::kPageBytes;
-            if (send(database::BoltWriter::head(layout))) begin_pass();
-            return;
-        }
-        if (layout != *layout_) return fail_as_changed();
+        CHECK(layout == *layout_, "both passes have read the same records");
         if (!send_finished()) return;
         const std::string hash = hash_.finish();
         exchange_.reply(SnapshotResponse{exchange_.header(StoreRevision(revision_)), 0, hash});
@@ -288,7 +266,7 @@ private:
         return send(finished_);
     }
     bool send(std::string_view bytes) {
-        if (bytes.size() > remaining_bytes_) fail_as_changed();
+        CHECK(bytes.size() <= remaining_bytes_, "the file has the size that was measured");
         hash_.add(bytes);
         while (!bytes.empty() && exchange_.open()) {
             const std::string_view blob = bytes.substr(0, kBlobBytes);
@@ -300,29 +278,19 @@ private:
         return exchange_.open();
     }
 
-    // A node whose state was repaired between the passes can read other keys at the same revision.
-    void fail_as_changed() {
-        exchange_.finish(own_error(Code::unavailable,
-                                   "the node's state was replaced during the snapshot: repeat it"));
-    }
-
     Exchange& exchange_;
-    std::uint64_t revision_ = 0;
+    const std::shared_ptr<ViewCloser> closer_;
+    std::uint64_t view_ = 0, revision_ = 0;
+    std::uint64_t offset_ = 0;  // The pass continues with this record of the view.
     database::AuthRecords auth_;
     absl::btree_map<std::uint64_t, std::int64_t> leases_;  // The TTL in seconds, by the id.
     Charge memory_;                                        // The memory of the leases.
-    std::shared_ptr<RevisionPin> pin_;                     // It is set together with revision_.
-
-    RevisionWindow window_;
-    Charge window_memory_;
-    Bytes next_key_;  // The scan that fills the window continues at this key.
-    RevisionWindow::Records::const_iterator record_;  // The pass continues with this record.
 
     std::unique_ptr<database::DatabaseWriter> writer_;  // Each pass has its own writer.
     std::uint64_t last_lease_ = 0;                      // The pass has written this lease.
     std::string finished_;  // The writer gets this memory back after its bytes were sent.
 
-    bool awaits_quorum_ = false;  // The linearizable scan that chooses the revision is under way.
+    bool awaits_quorum_ = false;                  // The linearizable scan is under way.
     std::optional<database::BoltLayout> layout_;  // It is set when the first pass has ended.
     std::uint64_t remaining_bytes_ = 0;           // The unsent bytes of the file, without its hash.
     database::Sha256 hash_;

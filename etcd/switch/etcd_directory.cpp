@@ -98,8 +98,16 @@ bool exists_or_fail(const std::string& path) {
     const bool exists = std::filesystem::exists(path, error);
     if (error)
         throw Failure(Exit::refused, fmt::format("cannot read {}: {}", path, error.message()),
-                      "run raftbus as the user that has run etcd");
+                      "run raftbus as the owner of the data directory, or run chown -R on it");
     return exists;
+}
+
+std::string warning_of_guard_file(const EtcdDirectory& directory) {
+    return fmt::format(
+        "after the switch, {} is a guard file without data, so a job that copies it or member/ "
+        "succeeds but saves no backup; change each such job to etcdctl snapshot save "
+        "(docs/etcd/backups.md)",
+        directory.database_path());
 }
 
 bool is_guard_file(const std::string& database_path) {

@@ -40,6 +40,9 @@ enum class DirectoryContent : std::uint8_t {
 // Changes nothing. Refuses a directory in which both etcd and the node may have writes.
 DirectoryContent content_of_directory(const EtcdDirectory& directory);
 
+// Returns the warning for an operator whose jobs read etcd's database, in whose place the guard
+// file is.
+std::string warning_of_guard_file(const EtcdDirectory& directory);
 bool is_guard_file(const std::string& database_path);
 // Makes the guard file durable, and keeps etcd's database beside it. The node's directory must have
 // an identity. Does nothing if that has been done.

@@ -24,18 +24,24 @@ namespace raftbus::etcd {
 class Responder;
 struct Call;
 
+struct DiskUsage {
+    std::uint64_t data_bytes = 1;  // The size of the node's data.
+    std::uint64_t free_bytes = 0;  // The free space on its disk.
+};
+
 struct TranslatorOptions {
     std::uint64_t memory_bytes = 256 << 20;
-    // Returns the size of the node's data on disk.
-    std::function<std::uint64_t()> data_bytes = [] { return 1; };
+    // Passes the figures to its argument, now or in a later turn, or returns false if it is busy.
+    std::function<bool(std::function<void(const DiskUsage&)>)> measure_disk = [](const auto& then) {
+        then(DiskUsage());
+        return true;
+    };
     // It must outlive the translator. Without it, the calls that need a password are not served.
     Secrets* secrets = nullptr;
     // The limits on a request, and on each list of a Txn. The initial values are etcd's defaults.
     std::size_t request_bytes_max = 1536 << 10, txn_ops_max = 128;
     // The node's minimum election timeout. A longer one lengthens the waits for a leader.
     Duration election_timeout{};
-    // Returns the free space on the node's disk.
-    std::function<std::uint64_t()> free_bytes = [] { return 0; };
     // An idle watch with progress_notify gets a report at this interval.
     Duration progress_interval = std::chrono::seconds(5);
     // The maximum number of concurrent calls on one gRPC connection.
@@ -43,6 +49,8 @@ struct TranslatorOptions {
 
     // Only `raftbus etcd` sets the remaining fields.
     std::optional<PeerSchemes> peer_schemes = {};
+    // MemberAdd refuses a learner while the cluster has this many.
+    std::uint64_t learners_max = UINT64_MAX;
     // Passes the text of /metrics to its argument in a later turn, or returns false if it is busy.
     std::function<bool(std::function<void(const std::string&)>)> scrape = {};
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// session: the protocol of one connection, gRPC or JSON, without its socket.
+// session: the protocol of one connection, HTTP/2 or HTTP/1.1, without its socket.
 #pragma once
 
 #include <functional>
@@ -7,7 +7,9 @@
 #include <string>
 
 #include "base/net/session.hpp"
+#include "etcd/listen_url.hpp"
 #include "etcd/translator/translator.hpp"
+#include "etcd/transport/keepalive.hpp"
 
 namespace raftbus::etcd {
 
@@ -26,7 +28,9 @@ struct SessionContext {
     Translator& translator;
     LocalRoute route;
     std::function<void()> on_output;  // It is called when produce() has new bytes.
-    bool only_pages = false;          // The JSON gateway is off, so HTTP/1.1 serves only the pages.
+    Offer offer = Offer::everything;
+    bool certifies_only_grpc = false;  // The user of the route does not apply to calls in JSON.
+    KeepaliveOptions keepalive = {};
 };
 
 // Reads the header grpc-timeout. Returns nullopt unless the text is up to eight digits and a unit.
@@ -39,7 +43,7 @@ Pool pool_of_response(const Method& method, std::uint64_t bytes);
 // Destroying a session abandons its calls.
 using net::Session;
 
-std::unique_ptr<Session> make_grpc_session(SessionContext context);
-std::unique_ptr<Session> make_json_session(SessionContext context);
+std::unique_ptr<Session> make_http2_session(SessionContext context);
+std::unique_ptr<Session> make_http1_session(SessionContext context);
 
 }  // namespace raftbus::etcd

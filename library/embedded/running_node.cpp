@@ -60,9 +60,9 @@ Node::Health health_of(const std::set<node::NodeTrouble>& troubles) {
     if (troubles.empty()) return {};
     switch (*troubles.begin()) {
         case node::NodeTrouble::removed:
-            return {
-                "REMOVED",
-                "this node was removed from the cluster; stop it, and delete its data directory"};
+            return {"REMOVED",
+                    "this node was removed from the cluster; stop it, and move its data directory "
+                    "away"};
         case node::NodeTrouble::data_lost:
             return {"DATA_LOST",
                     "the cluster knows this node with another data directory; stop the node, and "

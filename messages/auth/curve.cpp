@@ -32,6 +32,17 @@ Result<Keys> read_keys(const std::string& path, Result<Keys> (*parse)(std::strin
     return keys;
 }
 
+template <class Keys>
+Result<Keys> if_private(const std::string& path, Result<Keys> keys) {
+    struct stat status = {};
+    // Kubernetes gives a pod's user access to a Secret through the file's group.
+    constexpr mode_t kForbidden = S_IWGRP | S_IXGRP | S_IRWXO;
+    if (keys && ::stat(path.c_str(), &status) == 0 && (status.st_mode & kForbidden) != 0)
+        return Error{"refused the key file " + path +
+                     ", since other users can read or change it: run chmod 600 " + path};
+    return keys;
+}
+
 }  // namespace
 
 auth::KeyPair make_key_pair() {
@@ -53,15 +64,14 @@ Result<auth::ClientKey> read_client_key(const std::string& path) {
 }
 
 Result<auth::NodeKeyFile> read_node_keys(const std::string& path) {
-    auto keys = read_keys(path, auth::parse_node_keys,
-                          "raftbus keys init creates a key file for each node");
-    struct stat status = {};
-    // Kubernetes gives a pod's user access to a Secret through the file's group.
-    constexpr mode_t kForbidden = S_IWGRP | S_IXGRP | S_IRWXO;
-    if (keys && ::stat(path.c_str(), &status) == 0 && (status.st_mode & kForbidden) != 0)
-        return Error{"refused the key file " + path +
-                     ", since other users can read or change it: run chmod 600 " + path};
-    return keys;
+    return if_private(path, read_keys(path, auth::parse_node_keys,
+                                      "raftbus keys init creates a key file for each node"));
+}
+
+Result<auth::Invitation> read_invitation(const std::string& path) {
+    return if_private(path, read_keys(path, auth::parse_invitation,
+                                      "copy the file from raftbus members invite, and make the "
+                                      "node's user its owner"));
 }
 
 void connect_with(zmq::socket_t& socket, const auth::ClientKey& key) {

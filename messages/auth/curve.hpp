@@ -12,9 +12,10 @@ namespace raftbus {
 auth::KeyPair make_key_pair();
 std::string public_key_of(const std::string& secret);
 
-// The errors name the file, the cause and the next step. A node's file must be its owner's alone.
+// The errors name the file, the cause and the next step. Only a client's file may be shared.
 Result<auth::ClientKey> read_client_key(const std::string& path);
 Result<auth::NodeKeyFile> read_node_keys(const std::string& path);
+Result<auth::Invitation> read_invitation(const std::string& path);
 
 // For what the socket connects to, or binds, from now on. Without a key that is plain.
 void connect_with(zmq::socket_t& socket, const auth::ClientKey& key);

@@ -23,6 +23,14 @@ void add_key_needs(const client::KeyUse& use, Needs& needs) {
     }
 }
 
+// The state machine checks who owns a lease, and which node an invitation is for.
+Role least_role(const client::Operation& operation, const client::OpInfo& info) {
+    if (const auto* grant = std::get_if<client::GrantLease>(&operation); grant && grant->lease)
+        return Role::admin;  // It restores the lease.
+    const auto* change = std::get_if<client::ChangeKey>(&operation);
+    return change && change->redeems ? Role::watcher : info.role;
+}
+
 void add_flag_needs(const client::OpInfo& info, Needs& needs) {
     if (info.has(client::kAllKeys)) needs.inspect();
     if (info.has(client::kMachine))
@@ -37,9 +45,7 @@ void add_needs(const client::TxnCondition& condition, Needs& needs) {
 
 Certainty gate(const client::Operation& operation, Needs& needs) {
     const client::OpInfo& info = info_of(client::op_of(operation));
-    // Only an admin may restore a lease. The state machine checks who owns a lease.
-    const auto* grant = std::get_if<client::GrantLease>(&operation);
-    needs.role(grant && grant->lease ? Role::admin : info.role);
+    needs.role(least_role(operation, info));
     if (info.flags != 0) add_flag_needs(info, needs);
     // Both branches of a TXN count: a refusal must not tell which one would have been taken.
     client::for_each_key(operation, [&](const auto& use) { add_key_needs(use, needs); });

@@ -3,6 +3,8 @@
 
 #include <sstream>
 
+#include "base/endpoint.hpp"
+
 namespace raftbus::auth {
 namespace {
 
@@ -50,6 +52,18 @@ public:
         return peers;
     }
 
+    std::vector<Invitation::Contact> contacts() {
+        std::vector<Invitation::Contact> contacts;
+        for (auto [line, end] = lines_.equal_range("member"); line != end; ++line) {
+            auto& [client, peer, key] = contacts.emplace_back();
+            classic_stream(line->second) >> client >> peer >> key;
+            if (!parse_reachable(client) || !parse_reachable(peer) || !is_key(key))
+                fail("a line \"member\" does not contain two addresses and a public key");
+        }
+        if (contacts.empty()) fail("it has no line \"member …\"");
+        return contacts;
+    }
+
     template <class T>
     Result<T> checked(T read) const {
         if (fault_) return *fault_;
@@ -66,7 +80,8 @@ private:
 };
 
 std::string pair_text(const KeyPair& pair) {
-    return "public " + pair.public_key + "\nsecret " + pair.secret + "\n";
+    const std::string text = "public " + pair.public_key + "\n";
+    return pair.secret.empty() ? text : text + "secret " + pair.secret + "\n";
 }
 
 }  // namespace
@@ -78,6 +93,14 @@ KeyChange founding_change(const Founding& founding) {
 
 std::string file_text(const ClientKey& key) {
     return "server " + key.server + "\n" + pair_text(key.own);
+}
+
+std::string file_text(const Invitation& invitation) {
+    std::string text = "invitation " + std::to_string(invitation.node.value) + "\n" +
+                       file_text(ClientKey{invitation.server, invitation.own});
+    for (const auto& [client, peer, key] : invitation.contacts)
+        text += "member " + client + " " + peer + " " + key + "\n";
+    return text;
 }
 
 std::string file_text(const NodeKeyFile& file) {
@@ -104,6 +127,7 @@ Result<ClientKey> parse_client_key(std::string_view text) {
 
 Result<NodeKeyFile> parse_node_keys(std::string_view text) {
     KeyLines lines(text);
+    if (lines.has("invitation")) return Error{"it is an invitation, which belongs in --invitation"};
     if (lines.has("server")) return Error{"it is a client's key file, not a node's"};
     return lines.checked(
         NodeKeyFile{.cluster = lines.value<std::string>("cluster"),
@@ -113,6 +137,14 @@ Result<NodeKeyFile> parse_node_keys(std::string_view text) {
                     .founding = {.admin = lines.key("admin"),
                                  .nodes = {lines.value<std::uint64_t>("serial"), lines.peers()},
                                  .endorsed = lines.has("endorse") ? lines.key("endorse") : ""}});
+}
+
+Result<Invitation> parse_invitation(std::string_view text) {
+    KeyLines lines(text);
+    return lines.checked(Invitation{.node = NodeId(lines.value<NodeId::rep>("invitation")),
+                                    .server = lines.key("server"),
+                                    .own = {lines.key("public"), lines.key("secret")},
+                                    .contacts = lines.contacts()});
 }
 
 Result<NodeKeys> parse_peer_keys(std::string_view text) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// key_files: the text of the files that hold secret keys: a client's and a node's.
+// key_files: the text of the files that hold secret keys: a client's, a node's, an invitation.
 //
 // Each line is a word and its values, with blanks between; keys are in Z85. Pure. Must not know:
 // where the files are, how keys are made.
@@ -50,11 +50,26 @@ struct NodeKeyFile {
     bool operator==(const NodeKeyFile&) const = default;
 };
 
+// What a host needs to become a member (docs/operations/security.md, "Invitations").
+struct Invitation {
+    // A member of the cluster, with its addresses and its public key among peers.
+    struct Contact {
+        std::string client, peer, public_key;
+    };
+
+    NodeId node;
+    std::string server;             // The server's public key.
+    KeyPair own;                    // The one-time credential.
+    std::vector<Contact> contacts;  // It is not empty.
+};
+
 [[gnu::cold]] std::string file_text(const ClientKey& key);
+[[gnu::cold]] std::string file_text(const Invitation& invitation);
 [[gnu::cold]] std::string file_text(const NodeKeyFile& file);
 // Errors never repeat a key.
 Result<ClientKey> parse_client_key(std::string_view text);
 Result<NodeKeyFile> parse_node_keys(std::string_view text);
+Result<Invitation> parse_invitation(std::string_view text);
 // Only the lines "serial" and "peer" of a node's file, which are no secrets.
 Result<NodeKeys> parse_peer_keys(std::string_view text);
 

@@ -16,12 +16,37 @@ constexpr std::size_t kNameBytesMax = 64;
 constexpr std::size_t kPrefixesMax = 256;
 constexpr std::size_t kRetiredMax = 1'024;  // the first one, and the newest
 constexpr std::uint64_t kLifeMsMax = std::uint64_t{100} * 366 * 24 * 3600 * 1000;
+constexpr std::string_view kInvitationPrefix = "invitation:";
 
 bool is_name(std::string_view name) {
     constexpr std::string_view kLetters =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
     return !name.empty() && name.size() <= kNameBytesMax && name.front() != '-' &&
            name.find_first_not_of(kLetters) == std::string_view::npos;
+}
+
+NodeId invited_by(std::string_view name) {
+    return name.starts_with(kInvitationPrefix) ? node_named(name.substr(kInvitationPrefix.size()))
+                                               : NodeId();
+}
+
+bool has_key(Action action) {
+    using enum Action;
+    return std::ranges::contains(std::array{add, rotate, found, endorse, restore, invite, redeem},
+                                 action);
+}
+
+bool is_proposed_by_node(Action action) {
+    return action == Action::found || action == Action::endorse || action == Action::conclude;
+}
+
+std::string fault_in_invitation(const KeyChange& change) {
+    const NodeId node = node_named(change.name);
+    if (!node) return "an invitation is for a node, with a name such as n4";
+    if (change.replaces == node) return "a node cannot replace itself";
+    if ((change.life_ms.value_or(0) > 0) != (change.action == Action::invite))
+        return "invite needs an expiry, and no other step of an invitation accepts one";
+    return {};
 }
 
 // 0 for no time at all, so that no clock decides about it.
@@ -53,8 +78,9 @@ std::string_view to_string(Standing standing) {
 }
 
 std::string_view to_string(Action action) {
-    constexpr std::array<std::string_view, 9> kNames = {
-        "add", "grant", "rotate", "revoke", "suspend", "resume", "found", "endorse", "account"};
+    constexpr std::array<std::string_view, 13> kNames = {
+        "add",     "grant",   "rotate",  "revoke", "suspend", "resume",  "found",
+        "endorse", "account", "restore", "invite", "redeem",  "conclude"};
     return kNames.at(static_cast<std::size_t>(action));
 }
 
@@ -63,6 +89,14 @@ NodeId node_named(std::string_view name) {
     NodeId node;
     const char* const end = name.data() + name.size();
     return std::from_chars(name.data() + 1, end, node.value).ptr == end ? node : NodeId();
+}
+
+std::string invitation_name(NodeId node) {
+    return std::string(kInvitationPrefix) + "n" + std::to_string(node.value);
+}
+
+NodeId Holder::invited() const {
+    return account ? NodeId() : invited_by(name);
 }
 
 std::string date_text(WallTime time) {
@@ -78,12 +112,12 @@ std::string fault_in(const KeyChange& change) {
     const Action action = change.action;
     const Grant& given = change.grant;
     if (action == account) return fault_in(change.account);
-    if (action > endorse || given.role > Role::admin) return "unknown action or role";
+    if (action > conclude || given.role > Role::admin) return "unknown action or role";
     if (action == suspend) return change.name.empty() ? "" : "suspend does not accept a user name";
-    if (!is_name(change.name))
+    if (!is_name(change.name) && !(action == revoke && invited_by(change.name)))
         return "a user name must have 1 to 64 letters, digits and . _ - @, and must not begin with "
                "-";
-    if ((action == add || action == rotate || action >= found) && !is_key(change.key))
+    if (has_key(action) && !is_key(change.key))
         return "a public key must be 40 characters of Z85, as zmq_curve_keypair writes them";
     if (std::max(change.life_ms.value_or(0), change.grace_ms) > kLifeMsMax)
         return "a duration must not exceed 100 years";
@@ -93,8 +127,10 @@ std::string fault_in(const KeyChange& change) {
         return "a watcher cannot write: use the role app";
     if (given.role == Role::admin && given.read.size() + given.write.size() > 0)
         return "an admin can read and write every key, so prefixes are not allowed";
-    if (node_named(change.name) &&
-        (action == grant || action == resume || change.life_ms || given != Grant()))
+    if (change.replaces && action != invite) return "only an invitation can replace a member";
+    if (action >= invite) return fault_in_invitation(change);
+    if (node_named(change.name) && (action == grant || action == resume || action == restore ||
+                                    change.life_ms || given != Grant()))
         return change.name +
                " is a node, which has a credential but no role, permissions or expiry";
     return {};
@@ -111,21 +147,27 @@ Result<KeyChange> decode_change(std::string_view bytes) {
     return change;
 }
 
+std::string describe(const Grant& grant) {
+    std::string text(to_string(grant.role));
+    for (const std::string& one : grant.read) text += ", read " + one + "*";
+    for (const std::string& one : grant.write) text += ", write " + one + "*";
+    if (grant.rate) text += ", " + std::to_string(grant.rate) + " requests/s";
+    if (grant.bytes_per_second) text += ", " + std::to_string(grant.bytes_per_second) + " B/s";
+    return text;
+}
+
 std::string describe(const KeyChange& change) {
     if (change.action == Action::account) return describe(change.account);
     if (change.action == Action::found) return "keys from a node's key file";
     if (change.action == Action::suspend) return "suspend all other users";
     if (change.action == Action::endorse)
         return change.name + " endorses " + change.key + " as the key of a new admin";
+    if (change.action == Action::redeem) return change.name + " redeems its invitation";
+    if (change.action == Action::conclude)
+        return "revoke the node that " + change.name + " has replaced";
     std::string text = std::string(to_string(change.action)) + " " + change.name;
-    if (change.action <= Action::grant && !node_named(change.name)) {
-        const Grant& grant = change.grant;
-        text += ": " + std::string(to_string(grant.role));
-        for (const std::string& one : grant.read) text += ", read " + one + "*";
-        for (const std::string& one : grant.write) text += ", write " + one + "*";
-        if (grant.rate) text += ", " + std::to_string(grant.rate) + " requests/s";
-        if (grant.bytes_per_second) text += ", " + std::to_string(grant.bytes_per_second) + " B/s";
-    }
+    if (change.replaces) text += " in the place of n" + std::to_string(change.replaces.value);
+    if (has_grant(change.action) && !node_named(change.name)) text += ": " + describe(change.grant);
     if (change.action == Action::rotate)
         text += ", grace " + std::to_string(change.grace_ms / 1000) + " s";
     if (change.life_ms)
@@ -219,6 +261,15 @@ std::string Keyring::refusal(Caller caller, WallTime now) const {
         return who.standing == Standing::active && caller.rotations == who.keys.rotations
                    ? ""
                    : "the user was deleted, or has a new password: log in again";
+    const bool expired = who.expires && now >= who.expires;
+    if (who.invited()) {
+        if (caller.rotations != who.keys.rotations)
+            return "this invitation was replaced by a later one";
+        if (redeemed_invitation(who.invited())) return "this invitation was already redeemed";
+        if (who.standing != Standing::active)
+            return "this invitation was revoked, or ended by a restore or recovery";
+        return expired ? "this invitation expired at " + date_text(who.expires) : "";
+    }
     const auto its_key = [&](const std::string& what) {
         return "the credential of " + who.name + what;
     };
@@ -232,7 +283,7 @@ std::string Keyring::refusal(Caller caller, WallTime now) const {
                           now < who.keys.previous_until;
     if (caller.rotations != who.keys.rotations && !in_grace)
         return its_key(" was rotated, and its grace period has ended: use the new key file");
-    if (who.expires && now >= who.expires)
+    if (expired)
         return its_key(" expired at " + date_text(who.expires) + ", and the node's clock reads " +
                        date_text(now) +
                        ": an admin can renew it with raftbus keys grant --expires");
@@ -250,6 +301,13 @@ bool Keyring::endorsed(NodeId node, std::string_view key) const {
            std::ranges::contains(content_.endorsements, NodeKey{node, {std::string(key)}});
 }
 
+const Holder* Keyring::redeemed_invitation(NodeId node) const {
+    const Caller caller = by_name(invitation_name(node));
+    const bool redeemed = caller && holder(caller).invited() &&
+                          holder(caller).standing == Standing::revoked && nodes().of(node);
+    return redeemed ? &holder(caller) : nullptr;
+}
+
 // ---- changes
 
 Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
@@ -259,7 +317,7 @@ Result<bool> Keyring::apply(const KeyChange& wanted, const Occasion& occasion) {
     if (wanted.action != Action::suspend && std::ranges::none_of(next.holders, is_lasting_admin))
         return Error{
             "the cluster needs an active admin without an expiry: add or resume another one first"};
-    if (wanted.action <= Action::grant &&
+    if ((has_grant(wanted.action) || wanted.action == Action::invite) &&
         pack_described(next).size() > std::max(kBytesMax, encode().size()))
         return Error{"the keyring is full, at 1 MiB: use fewer users, or shorter prefixes"};
     commit(std::move(next), occasion.index);
@@ -325,7 +383,7 @@ void Keyring::commit(Content next, LogIndex index) {
 }
 
 Status Keyring::change(Content& next, const KeyChange& change, const Occasion& occasion) const {
-    if (bool(occasion.by) == (change.action >= Action::found))
+    if (bool(occasion.by) == is_proposed_by_node(change.action))
         return Error{
             "nodes can only create the initial user list and endorse an admin; other changes "
             "require an admin"};
@@ -334,6 +392,12 @@ Status Keyring::change(Content& next, const KeyChange& change, const Occasion& o
         if (change.nodes.serial > next.nodes.serial) next.nodes = change.nodes;
     } else if (change.action == Action::endorse) {
         endorse(next, change, occasion);
+    } else if (change.action == Action::invite) {
+        return invite(next, change, occasion);
+    } else if (change.action == Action::redeem) {
+        return redeem(next, change, occasion);
+    } else if (change.action == Action::conclude) {
+        return conclude(next, node_named(change.name), occasion);
     } else if (change.action == Action::suspend) {
         for (Holder& other : next.holders)
             if (other.name != holder(occasion.by).name) suspend(other);
@@ -347,7 +411,9 @@ Status Keyring::change(Content& next, const KeyChange& change, const Occasion& o
 Status Keyring::change_name(Content& next, const KeyChange& change,
                             const Occasion& occasion) const {
     const Caller known = by_name(change.name);
-    if (!known && change.action != Action::add)
+    const bool creates = change.action == Action::add || change.action == Action::restore;
+    if (known && change.action == Action::restore) return Done{};
+    if (!known && !creates)
         return Error{"there is no user " + change.name + ": raftbus keys list shows all"};
     if (known && holder(known).account)
         return Error{change.name + " is a user with a password: change it with etcdctl user"};
@@ -356,6 +422,7 @@ Status Keyring::change_name(Content& next, const KeyChange& change,
     if (change.action == Action::revoke) {
         who.standing = Standing::revoked;
         who.grant = {who.grant.role};
+        who.replaces = {};
         return Done{};
     }
     if (who.standing == Standing::revoked)
@@ -369,15 +436,15 @@ Status Keyring::change_name(Content& next, const KeyChange& change,
     }
     if (change.life_ms) who.expires = later(occasion.time, *change.life_ms);
     if (change.action == Action::resume) who.standing = Standing::active;
-    if (change.action <= Action::grant) who.grant = change.grant;
+    if (change.action == Action::restore) who.standing = Standing::suspended;
+    if (has_grant(change.action)) who.grant = change.grant;
     if (change.action == Action::rotate && who.keys.current != change.key &&
         (who.grant.role == Role::admin ||
          &who == &*std::ranges::find(next.holders, false, &Holder::account))) {
         if (next.retired.size() == kRetiredMax) next.retired.erase(next.retired.begin() + 1);
         next.retired.push_back(who.keys.current);
     }
-    if (change.action == Action::add || change.action == Action::rotate)
-        return give_key(who.keys, change, occasion.time);
+    if (has_key(change.action)) return give_key(who.keys, change, occasion.time);
     return Done{};
 }
 
@@ -397,6 +464,46 @@ Status Keyring::change_node(NodeKeys& next, const KeyChange& change,
     if (std::ranges::contains(occasion.voters, node))
         return Error{change.name + " is a voter, and would be cut off: remove it first"};
     next.nodes.erase(known);
+    return Done{};
+}
+
+Status Keyring::invite(Content& next, const KeyChange& change, const Occasion& occasion) const {
+    const NodeId node = node_named(change.name);
+    if (nodes().of(node))
+        return Error{change.name + " already has a credential: invite a node with another ID"};
+    if (!std::ranges::contains(occasion.members, node))
+        return Error{change.name + " is not a member of this cluster: ADD it first"};
+    const std::string name = invitation_name(node);
+    const Caller known = by_name(name);
+    if (known && holder(known).account)
+        return Error{name + " is a user with a password: invite a node with another ID"};
+    Holder& who = known ? next.holders[known.holder - 1] : next.holders.emplace_back(Holder{name});
+    if (who.keys.current == change.key) return Done{};  // A repetition must not reopen it.
+    who.standing = Standing::active;
+    who.expires = later(occasion.time, change.life_ms.value_or(0));
+    who.replaces = change.replaces;
+    return give_key(who.keys, {.key = change.key}, occasion.time);
+}
+
+// The caller's credential is valid, which the state machine has checked.
+Status Keyring::redeem(Content& next, const KeyChange& change, const Occasion& occasion) const {
+    const NodeId node = node_named(change.name);
+    if (holder(occasion.by).invited() != node)
+        return Error{"this credential is not an invitation for " + change.name};
+    if (!std::ranges::contains(occasion.members, node))
+        return Error{change.name + " was removed from the cluster, which ended its invitation"};
+    next.holders[occasion.by.holder - 1].standing = Standing::revoked;
+    return change_node(next.nodes, {Action::add, change.name, change.key}, occasion);
+}
+
+Status Keyring::conclude(Content& next, NodeId node, const Occasion& occasion) const {
+    const Holder* const invitation = redeemed_invitation(node);
+    if (invitation == nullptr) return Done{};
+    const NodeId replaced = invitation->replaces;
+    if (std::ranges::contains(occasion.members, replaced))
+        return Error{"the replaced node is still a member"};
+    std::erase_if(next.nodes.nodes, [&](const NodeKey& one) { return one.node == replaced; });
+    next.holders[by_name(invitation->name).holder - 1].replaces = {};
     return Done{};
 }
 

@@ -31,9 +31,17 @@ struct Holder {
     // It stands for the Account of this name, and keys.rotations is that account's generation. The
     // name is empty once the account was deleted.
     bool account = false;
-    RAFTBUS_FIELDS(Holder, name, keys, grant, expires, standing, changed, account);
-    // Nodes of all versions must encode a keyring without accounts alike.
-    std::size_t fields_in_use() const { return account ? 7 : 6; }
+    // Of an invitation: the member that the invited node has yet to replace; 0: none.
+    NodeId replaces = {};
+    RAFTBUS_FIELDS(Holder, name, keys, grant, expires, standing, changed, account, replaces);
+    // Nodes of all versions must encode a keyring without accounts and invitations alike.
+    std::size_t fields_in_use() const {
+        if (replaces) return 8;
+        return account ? 7 : 6;
+    }
+
+    // Returns the node that this name invites, or 0 if the name is a user's.
+    NodeId invited() const;
 };
 
 // A name, and which of its keys it used.
@@ -64,20 +72,34 @@ enum class Action : std::uint8_t {
     found,    // the first admin, unless there is a keyring; the keys of nodes, if they are newer
     endorse,  // a key that becomes an admin's once a majority of the voters has endorsed it
     account,  // KeyChange::account describes the change.
+    restore,  // Adds a user as suspended, unless the name exists.
+    // The steps of an invitation (docs/operations/security.md). Their name is the invited node's.
+    invite,    // It replaces an invitation that was not redeemed.
+    redeem,    // The invitation sends it, with the node's key.
+    conclude,  // The node proposes it, to revoke the member that it has replaced.
 };
 std::string_view to_string(Action action);
+// Returns true if the action uses KeyChange::grant.
+constexpr bool has_grant(Action action) {
+    return action <= Action::grant || action == Action::restore;
+}
 
 struct KeyChange {
     Action action = Action::add;
     std::string name;                      // "alice"; or a node, "n4"
-    std::string key;                       // add, rotate, found, endorse
-    Grant grant;                           // add, grant
-    std::optional<std::uint64_t> life_ms;  // add, grant, rotate; 0: for ever; nullopt: unchanged
+    std::string key;                       // The public key that the change brings into force.
+    Grant grant;                           // See has_grant().
+    std::optional<std::uint64_t> life_ms;  // 0: for ever; nullopt: unchanged
     std::uint64_t grace_ms = 0;            // rotate: how long the old key is still honoured
     NodeKeys nodes;                        // found
     AccountChange account = {};
-    RAFTBUS_FIELDS(KeyChange, action, name, key, grant, life_ms, grace_ms, nodes, account);
-    std::size_t fields_in_use() const { return action == Action::account ? 8 : 7; }
+    NodeId replaces = {};  // invite: the member whose place the node takes; 0: none
+    RAFTBUS_FIELDS(KeyChange, action, name, key, grant, life_ms, grace_ms, nodes, account,
+                   replaces);
+    std::size_t fields_in_use() const {
+        if (replaces) return 9;
+        return action == Action::account ? 8 : 7;
+    }
 };
 
 // What is wrong with the change in any keyring; empty: nothing.
@@ -86,6 +108,8 @@ std::string encode_change(const KeyChange& change);
 Result<KeyChange> decode_change(std::string_view bytes);
 // "add alice: app, read app/*", for the audit.
 [[gnu::cold]] std::string describe(const KeyChange& change);
+// "app, read app/*"
+[[gnu::cold]] std::string describe(const Grant& grant);
 
 // 32 bytes in Z85 (rfc.zeromq.org/spec/32).
 inline bool is_key(std::string_view text) {
@@ -104,6 +128,8 @@ inline bool is_key(std::string_view text) {
 
 // The node that "n4" names; 0 for other names.
 NodeId node_named(std::string_view name);
+// Returns "invitation:n4", which no user can be called.
+std::string invitation_name(NodeId node);
 // "2026-12-25 09:30:00 UTC"
 [[gnu::cold]] std::string date_text(WallTime time);
 
@@ -142,6 +168,8 @@ public:
     bool ended(std::string_view key) const;
     // True if the node need not endorse the key, or not again.
     bool endorsed(NodeId node, std::string_view key) const;
+    // Returns null unless the node was invited, has a key, and its invitation has ended.
+    const Holder* redeemed_invitation(NodeId node) const;
 
     struct Occasion {
         LogIndex index;
@@ -149,6 +177,7 @@ public:
         Caller by;
         std::vector<NodeId> voters;
         SignerRetention signers = {};
+        std::vector<NodeId> members = {};  // The voters and the learners.
     };
     // False: it was so already. After an error nothing has changed.
     Result<bool> apply(const KeyChange& change, const Occasion& occasion);
@@ -174,6 +203,9 @@ private:
     Status change(Content& next, const KeyChange& change, const Occasion& occasion) const;
     Status change_name(Content& next, const KeyChange& change, const Occasion& occasion) const;
     Status change_node(NodeKeys& next, const KeyChange& change, const Occasion& occasion) const;
+    Status invite(Content& next, const KeyChange& change, const Occasion& occasion) const;
+    Status redeem(Content& next, const KeyChange& change, const Occasion& occasion) const;
+    Status conclude(Content& next, NodeId node, const Occasion& occasion) const;
     void endorse(Content& next, const KeyChange& change, const Occasion& occasion) const;
     Status give_key(PublicKeys& keys, const KeyChange& change, WallTime now) const;
     std::string unused_name(std::string name) const;

@@ -29,6 +29,13 @@ struct PeerLost {
     NodeId peer;  // The other node.
     RAFTBUS_FIELDS(PeerLost, peer);
 };
+// bus -> replicator, gateway: Reports that a slow link carries bytes between this node and another
+// one. Heartbeats and replies wait behind those bytes, so their absence proves no failure or loss.
+struct PeerBusy {
+    NodeId peer;            // The other node.
+    bool incoming = false;  // Whether the bytes come from that node, instead of going to it.
+    RAFTBUS_FIELDS(PeerBusy, peer, incoming);
+};
 // bus -> election, gateway, state machine: Announces that the node is shutting down. First,
 // election hands the leadership over. Then the gateway answers the requests that it can finish
 // soon. Finally, the state machine saves the user's machine, if the program has one.

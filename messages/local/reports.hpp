@@ -113,9 +113,11 @@ struct ReplicatorReport {
     WallTime epoch = {};
     NodeId highest_removed = {};         // The highest ID of a former member, or 0.
     std::vector<NodeAlarm> alarms = {};  // The alarms of disks and states that the leader knows.
+    // The IDs of the clusters that this one succeeds, oldest first.
+    std::vector<std::uint64_t> predecessors = {};
     RAFTBUS_FIELDS(ReplicatorReport, ask, first, last, commit, members, storage_answers, member,
                    version, storage_full, cluster, incarnation, kept_out, leader_commit, followers,
-                   end, leader_age, promised, epoch, highest_removed, alarms);
+                   end, leader_age, promised, epoch, highest_removed, alarms, predecessors);
 };
 // All numbers are 0 if the program has no user's machine.
 struct MachineCounts {

@@ -3,6 +3,7 @@
 // Must not know: msgpack (replies.hpp encodes them).
 #pragma once
 
+#include "messages/local/views.hpp"
 #include "messages/protocol/protocol.hpp"
 #include "messages/raft/alarms.hpp"
 
@@ -77,9 +78,21 @@ struct BackupReply {
     const BackupPiece& piece;
 };
 
+struct ViewReply {
+    const ViewPiece& piece;
+};
+
+struct ViewClosedReply {};
+
+// A user whose previous key has reached this node since the rotation.
+struct PreviousUse {
+    std::string_view name;
+    std::uint64_t idle_ms = 0;  // The time since the last request with that key.
+};
 struct KeysReply {
     const auth::Keyring& keyring;
     std::string_view name = {};  // See Keys::name.
+    std::vector<PreviousUse> previous_uses = {};
 };
 struct AuditReply {
     const AuditRead& page;
@@ -149,6 +162,7 @@ struct StatusReply {
     std::string_view overload = {};  // The reason of recent refusals for overload, if any.
     std::string_view stalled = {};   // During a stall, the entry and what it waits for.
     std::string_view founding = {};  // Names the initial peers that a new cluster waits for.
+    std::vector<std::uint64_t> predecessors = {};  // As in the configuration.
 };
 
 // A watch has begun: every change after the revision will be reported.

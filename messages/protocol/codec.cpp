@@ -77,7 +77,9 @@ public:
         change.key = fields_.text(Field::public_key).value_or("");
         change.life_ms = fields_.number(Field::expires_ms);
         change.grace_ms = number(Field::grace_ms);
-        const bool grants = change.action <= Action::grant && !auth::node_named(change.name);
+        if (const auto replaced = fields_.number(Field::replaces))
+            change.replaces = node_id(*replaced);
+        const bool grants = has_grant(change.action) && !auth::node_named(change.name);
         const auto role =
             auth::role_from(fields_.text(Field::role).value_or(grants ? "app" : "watcher"));
         if (!role) bad("field 'role' must be 'watcher', 'app', 'operator' or 'admin'");
@@ -85,8 +87,8 @@ public:
                         fields_.list(Field::read, limits_.key_bytes_max),
                         fields_.list(Field::write, limits_.key_bytes_max), number(Field::rate),
                         number(Field::bytes_per_second)};
-        if (change.action > Action::grant && change.grant != auth::Grant())
-            bad("only the actions 'add' and 'grant' take a role, prefixes and rates");
+        if (!has_grant(change.action) && change.grant != auth::Grant())
+            bad("only the actions 'add', 'grant' and 'restore' take a role, prefixes and rates");
         if (std::string fault = auth::fault_in(change); !fault.empty()) bad(std::move(fault));
         return change;
     }
@@ -250,10 +252,12 @@ private:
             bad("'whole' is for a SCAN in a transaction: read a range in pages otherwise");
         if (fields_.has(Field::sort) && op_ == "SCAN") scan.sort = sort_of(scan);
         scan.with_size = flag(Field::with_size);
-        if (scan.with_size &&
+        scan.with_crc = flag(Field::with_crc);
+        if ((scan.with_size || scan.with_crc) &&
             (!scan.keys_only || !scan.with_version || scan.sort || &request_ != &fields_))
-            bad("'with_size' needs 'keys_only' and 'with_version', and works neither with 'sort' "
-                "nor in a transaction");
+            bad(std::string(scan.with_size ? "'with_size'" : "'with_crc'") +
+                " needs 'keys_only' and 'with_version', and works neither with 'sort' nor in a "
+                "transaction");
         return scan;
     }
     SortBy sort_of(const Scan& scan) {
@@ -445,7 +449,13 @@ private:
     // ---- administration
 
     Keys read(As<Keys>) { return {fields_.text(Field::name).value_or("")}; }
-    ChangeKey read(As<ChangeKey>) { return {body_, key_change().action == auth::Action::account}; }
+    ChangeKey read(As<ChangeKey>) {
+        const auth::Action wanted = key_change().action;
+        return {.map = body_,
+                .of_account = wanted == auth::Action::account,
+                .redeems = wanted == auth::Action::redeem,
+                .since = wanted >= auth::Action::restore ? kKnowsInvitations : 0};
+    }
     auth::AccountChange account_change(auth::AccountAction wanted) {
         auth::AccountChange change{.action = wanted};
         change.user = fields_.text(Field::name).value_or("");
@@ -464,9 +474,12 @@ private:
     auth::Action action() {
         using enum auth::Action;
         const auto name = fields_.text(Field::action);
-        for (const auth::Action one : {add, grant, rotate, revoke, suspend, resume})
+        for (const auth::Action one :
+             {add, grant, rotate, revoke, suspend, resume, restore, invite, redeem})
             if (name == to_string(one)) return one;
-        missing("'action' (str): add, grant, rotate, revoke, suspend or resume");
+        missing(
+            "'action' (str): add, grant, rotate, revoke, suspend, resume, restore, invite or "
+            "redeem");
         return add;
     }
 
@@ -495,8 +508,17 @@ private:
     Promote read(As<Promote>) { return {member()}; }
     Demote read(As<Demote>) { return {member(), flag(Field::learner), number(Field::disk)}; }
     Incarnate read(As<Incarnate>) {
+        const auto succeeds = fields_.text(Field::succeeds);
+        const std::size_t ids = ids_in(succeeds.value_or("")).size();
+        if (succeeds && (ids == 0 || ids > kPredecessorsMax))
+            bad("the field 'succeeds' needs 1 to " + std::to_string(kPredecessorsMax) +
+                " cluster IDs, separated by commas");
+        if (succeeds &&
+            (fields_.has(Field::epoch) || number(Field::above) != 0 || flag(Field::skip_only)))
+            bad("the field 'succeeds' excludes 'above', 'skip_only' and 'epoch'");
         return {LogIndex(number(Field::above)), flag(Field::skip_only),
-                WallTime(static_cast<std::int64_t>(std::min(number(Field::epoch), kIndexEnd)))};
+                WallTime(static_cast<std::int64_t>(std::min(number(Field::epoch), kIndexEnd))),
+                succeeds.value_or("")};
     }
     Update read(As<Update>) {
         const Update update{.node = member(),
@@ -511,11 +533,29 @@ private:
     }
 
     Backup read(As<Backup>) {
-        const Backup backup{number(Field::backup), number(Field::offset),
-                            fields_.text(Field::consistency) == "local", flag(Field::schedule)};
+        const std::optional<std::string_view> sort = fields_.text(Field::sort);
+        const Backup backup{.backup = number(Field::backup),
+                            .offset = number(Field::offset),
+                            .local = fields_.text(Field::consistency) == "local",
+                            .schedule = flag(Field::schedule),
+                            .view_prefix = fields_.bytes(Field::prefix, limits_.key_bytes_max),
+                            .view = number(Field::view),
+                            .by_revision = sort.has_value(),
+                            .with_ttl = flag(Field::with_ttl),
+                            .keys_only = flag(Field::keys_only),
+                            .close = flag(Field::close)};
         if (backup.offset >= kIndexEnd) bad("field 'offset' must be below 2^53");
-        if (backup.offset != 0 && backup.backup == 0)
+        if (backup.offset != 0 && backup.backup == 0 && backup.view == 0)
             missing("'backup' (uint) along with 'offset': which backup");
+        if (sort && sort != "revision") bad("field 'sort' of a BACKUP must be 'revision'");
+        if (backup.of_view() &&
+            (backup.backup != 0 || backup.schedule || (backup.view_prefix && backup.view != 0)))
+            bad("'prefix' begins a view and 'view' continues one: send only one of them, without "
+                "'backup' and 'schedule'");
+        if ((sort || backup.with_ttl) && !backup.view_prefix)
+            missing("'prefix' (bin) along with 'sort' or 'with_ttl': the keys of the new view");
+        if ((backup.close && backup.view == 0) || (backup.keys_only && !backup.of_view()))
+            missing("'view' (uint) along with 'close' or 'keys_only': which view");
         return backup;
     }
 
@@ -713,6 +753,13 @@ Decoded decode_request(std::string_view body, const Limits& limits) {
         request.needs_version = fields.number(Field::needs_version);
         if (const std::uint64_t version = info_of(op_of(request.operation)).since)
             request.needs_version = std::max(request.needs_version.value_or(0), version);
+        if (fields.has(Field::succeeds))
+            request.needs_version =
+                std::max<std::uint64_t>(request.needs_version.value_or(0), kKnowsPredecessors);
+        if (const auto* change = std::get_if<ChangeKey>(&request.operation);
+            change && change->since)
+            request.needs_version =
+                std::max<std::uint64_t>(request.needs_version.value_or(0), change->since);
         request.trace = fields.boolean(Field::trace).value_or(false);
         request.with_last_change = fields.has(Field::with_last_change) &&
                                    fields.boolean(Field::with_last_change).value_or(false);

@@ -24,7 +24,8 @@ RAFTBUS_PROTOCOL_FIELDS(
     keys_max, bytes_max, no_end, left_ms, owner, skip_only, with_ttl, keep_ttl, with_version,
     keep_value, existing, whole, lease_id, all_ids, with_progress, revision, compare, is, to, sort,
     new_term, schedule, epoch, peer_urls, client_urls, password_hash, access, image_bytes,
-    image_info, confirm_ms, keys, time_us, pin, with_last_change, with_size, program, pid,
+    image_info, confirm_ms, keys, time_us, pin, with_last_change, with_size, program, pid, succeeds,
+    replaces, view, close, with_crc,
     // The parts of a transaction.
     if_, then, else_, present, unchanged_since, count,
     // The fields of replies about alarms.
@@ -43,7 +44,7 @@ RAFTBUS_PROTOCOL_FIELDS(
     security, serial, settings, signers, size, snapshot_bytes, source, speaks, standing, steps,
     storage_answers, storage_full, subject, succeeded, term, time_ms, unauthorized, unreachable,
     unread_bytes, uptime_ms, user, value_file_bytes, value_pinned_bytes, version, watches, watching,
-    what, last_change, changes, overload, stalled, founding);
+    what, last_change, changes, overload, stalled, founding, predecessors, previous_uses, idle_ms);
 #undef RAFTBUS_PROTOCOL_FIELDS
 
 inline constexpr auto kProtocolFieldNames = [] {

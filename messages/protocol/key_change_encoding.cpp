@@ -25,8 +25,8 @@ void encode_into(FieldWriter out, const KeyChange& change) {
     out.add({kChangeKeyOp, {Field::action, to_string(change.action)}, {Field::name, change.name}});
     if (change.grace_ms != 0) out.add(Field::grace_ms, change.grace_ms);
     if (change.life_ms) out.add(Field::expires_ms, *change.life_ms);
-    if (change.action == Action::add || change.action == Action::grant)
-        add_grant(out, change.grant);
+    if (has_grant(change.action)) add_grant(out, change.grant);
+    if (change.replaces) out.add(Field::replaces, std::uint64_t{change.replaces.value});
     if (!change.key.empty()) out.add(Field::public_key, change.key);
 }
 

@@ -9,7 +9,7 @@
 
 namespace raftbus::auth {
 
-// The action must be one that clients may send, from `add` to `resume`.
+// The action must be one that clients may send, and not `account`.
 void encode_into(FieldWriter out, const KeyChange& change);
 void encode_into(FieldWriter out, const AccountChange& change);
 

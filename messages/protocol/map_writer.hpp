@@ -109,6 +109,9 @@ public:
             .field("name", std::string_view(option.name))
             .field("value", std::string_view(option.value));
     }
+    void write(const PreviousUse& use) {
+        MapWriter(sink_.flushed()).field("name", use.name).field("idle_ms", use.idle_ms);
+    }
     void write(const UnreachablePeer& peer) {
         MapWriter(sink_.flushed())
             .field("node", peer.peer)
@@ -130,8 +133,8 @@ public:
     void write(Items items) {
         packer_.pack_array(static_cast<std::uint32_t>(items.of.items.size()));
         for (const Item& item : items.of.items) {
-            packer_.pack_array(
-                3 + (items.of.with_version ? VersionFields::kCount + (item.value_bytes > 0) : 0));
+            const std::uint32_t appended = item.expires_at ? 2 : item.value_bytes > 0;
+            packer_.pack_array(3 + (items.of.with_version ? VersionFields::kCount + appended : 0));
             write(item.key);
             write(item.value);
             write(item.revision);
@@ -141,7 +144,10 @@ public:
                 item.revision == 0 ? KeyOrigin() : item.origin.resolved(item.revision);
             for (const std::uint64_t number : {origin.created, origin.version, item.lease})
                 write(number);
-            if (item.value_bytes > 0) write(item.value_bytes);
+            if (appended > 0) write(item.value_bytes);
+            if (!item.expires_at) continue;
+            const std::int64_t left_ms = (item.expires_at.value - items.of.clock.value) / 1'000;
+            write(static_cast<std::uint64_t>(std::max<std::int64_t>(left_ms, 1)));
         }
     }
     MapWriter& fields_of(const std::optional<VersionFields>& key) {
@@ -232,6 +238,7 @@ public:
     void write(const auth::Holder& holder) {
         MapWriter map(sink_.flushed());
         if (holder.account) map.field("account", true);
+        if (holder.replaces) map.field("replaces", holder.replaces);
         map.field("name", std::string_view(holder.name))
             .field("standing", to_string(holder.standing))
             .field("role", to_string(holder.grant.role))

@@ -36,7 +36,7 @@ consteval FieldSet fields_of_operation() {
     constexpr FieldSet kKeyWrite = field_set({key, if_revision, if_value});
     constexpr FieldSet kSelection =
         kRange | field_set({consistency, at, min_revision, max_revision, with_version, pin,
-                            keys_only, with_size, reverse, sort, whole});
+                            keys_only, with_size, with_crc, reverse, sort, whole});
 
     if constexpr (OneOf<T, Set>)
         return kKeyWrite | field_set({value, ttl_ms, lease, ephemeral, keep_ttl, sequence, prev,
@@ -90,7 +90,7 @@ consteval FieldSet fields_of_operation() {
         return field_set({name});
     else if constexpr (OneOf<T, ChangeKey>)
         return field_set({action, name, public_key, role, read, write, rate, bytes_per_second,
-                          expires_ms, grace_ms, password_hash, key, end, access, node});
+                          expires_ms, grace_ms, password_hash, key, end, access, node, replaces});
     else if constexpr (OneOf<T, Audit>)
         return field_set({from, offset, key, by, only});
     else if constexpr (OneOf<T, Log>)
@@ -106,9 +106,10 @@ consteval FieldSet fields_of_operation() {
     else if constexpr (OneOf<T, Update>)
         return field_set({node, peer, client, name, peer_urls, client_urls});
     else if constexpr (OneOf<T, Incarnate>)
-        return field_set({above, skip_only, epoch});
+        return field_set({above, skip_only, epoch, succeeds});
     else if constexpr (OneOf<T, Backup>)
-        return field_set({backup, offset, consistency, schedule});
+        return field_set({backup, offset, consistency, schedule, prefix, sort, with_ttl, view,
+                          keys_only, close});
     else if constexpr (std::is_empty_v<T>)
         return {};
     else

@@ -132,6 +132,7 @@ struct Scan {
     bool pin = false;                 // As in Get.
     bool up_to_limit = false;         // `whole` applies only to the first `limit` keys.
     bool with_size = false;           // The items have the sizes of their omitted values.
+    bool with_crc = false;            // Each value is replaced by its size and its checksum.
     bool filters() const { return min_revision > 0 || max_revision < UINT64_MAX; }
 };
 struct Count {
@@ -224,6 +225,13 @@ struct Backup {
     std::uint64_t offset = 0;
     bool local = false;     // see ReadBackup
     bool schedule = false;  // The node writes its next scheduled backup now, and sends no piece.
+    // The request is for the records of a frozen view if one of these two fields is set.
+    std::optional<std::string_view> view_prefix = {};  // Begins a view of these keys.
+    std::uint64_t view = 0;                            // Continues this view.
+    bool by_revision = false, with_ttl = false;        // See ViewSelection.
+    bool keys_only = false;
+    bool close = false;  // The node discards the view, and sends no piece.
+    bool of_view() const { return view_prefix || view != 0; }
 };
 
 // Compares a property of one key, or of every key in a range, with an operand. If there is no key,
@@ -323,6 +331,8 @@ struct Incarnate {
     LogIndex above;
     bool skip_only = false;  // the incarnation continues, with revisions above `above`
     WallTime epoch = {};     // the cluster's new epoch; 0 keeps the present one
+    // The IDs of clusters, separated by commas. The request then only makes them predecessors.
+    std::string_view succeeds = {};
 };
 
 struct Keys {
@@ -333,6 +343,8 @@ struct Keys {
 struct ChangeKey {
     std::string_view map;  // the request
     bool of_account = false;
+    bool redeems = false;     // The sender is an invitation, and not an admin.
+    std::uint32_t since = 0;  // The cluster version that the change needs.
 };
 struct Audit {
     LogIndex from;

@@ -57,6 +57,8 @@ struct Line {
     }
     std::string operator()(const Backup& backup) const {
         if (backup.schedule) return "Backup on schedule";
+        if (backup.close) return "Close a view";
+        if (backup.of_view()) return "View from record " + std::to_string(backup.offset);
         return backup.backup ? "Backup from " + std::to_string(backup.offset) : "Backup";
     }
     std::string operator()(const Txn& txn) const {
@@ -70,6 +72,8 @@ struct Line {
     }
     std::string operator()(const KeepAlive&) const { return "KeepAlive"; }
     std::string operator()(const Incarnate& incarnate) const {
+        if (!incarnate.succeeds.empty())
+            return "Incarnate as the successor of " + std::string(incarnate.succeeds);
         std::string text = "Incarnate above " + std::to_string(incarnate.above.value);
         if (incarnate.epoch == WallTime()) return text;
         return text + ", epoch " + std::to_string(incarnate.epoch.value);
@@ -107,21 +111,6 @@ std::string to_text(const KeyUse& use) {
 
 std::string to_text(const Operation& operation) {
     return std::visit(Line{}, operation);
-}
-
-std::string printable(std::string_view text, std::size_t length_max) {
-    constexpr char digits[] = "0123456789abcdef";
-    std::string out;
-    for (const char c : text.substr(0, length_max)) {
-        if (c >= ' ' && c <= '~' && c != '\\') {
-            out += c;
-        } else {
-            const auto byte = static_cast<unsigned char>(c);
-            out += {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
-        }
-    }
-    if (text.size() > length_max) out += "...";
-    return out;
 }
 
 }  // namespace raftbus::client

@@ -25,6 +25,7 @@
 #include "messages/protocol/flag_quota.hpp"
 #include "messages/protocol/key_prefix.hpp"
 #include "messages/protocol/operations.hpp"
+#include "messages/protocol/printable.hpp"
 #include "messages/raft/membership.hpp"
 #include "messages/raft/versions.hpp"
 #include "messages/settings.hpp"
@@ -76,7 +77,5 @@ std::string operation_names();
 std::string step_names();
 // The operation on one line, values as their size: "Set colour (3 B)".
 std::string to_text(const Operation& operation);
-// `text` in printable ASCII, at most `length_max` of its bytes: other bytes become \xNN.
-std::string printable(std::string_view text, std::size_t length_max = 64);
 
 }  // namespace raftbus::client

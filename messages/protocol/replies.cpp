@@ -109,6 +109,10 @@ void append_reply(std::string& out, const ReplyHead& head, const StatusReply& re
     if (!reply.overload.empty()) map.field("overload", reply.overload);
     if (!reply.stalled.empty()) map.field("stalled", reply.stalled);
     if (!reply.founding.empty()) map.field("founding", reply.founding);
+    if (!reply.predecessors.empty()) {
+        map.array("predecessors", reply.predecessors.size());
+        for (const std::uint64_t id : reply.predecessors) map.write(std::string_view(id_text(id)));
+    }
     if (reply.diverged) map.field("diverged", *reply.diverged);
     if (!reply.damaged.empty()) map.field("damaged", reply.damaged);
 }
@@ -172,6 +176,21 @@ void append_reply(std::string& out, const ReplyHead& head, const BackupReply& re
         .field("bytes", Binary{piece.bytes.view()});
 }
 
+void append_reply(std::string& out, const ReplyHead& head, const ViewReply& reply) {
+    const ViewPiece& piece = reply.piece;
+    MapWriter(out, head)
+        .field("view", piece.view)
+        .field("revision", piece.revision)
+        .field("last_change", piece.last_change.value)
+        .field("next", piece.next)
+        .field("more", piece.more)
+        .field("records", Binary{piece.records.view()});
+}
+
+void append_reply(std::string& out, const ReplyHead& head, const ViewClosedReply&) {
+    MapWriter(out, head).field("close", true);
+}
+
 void append_reply(std::string& out, const ReplyHead& head, const KeysReply& reply) {
     const auth::Accounts& accounts = reply.keyring.accounts();
     MapWriter map(out, head);
@@ -180,6 +199,7 @@ void append_reply(std::string& out, const ReplyHead& head, const KeysReply& repl
         map.field("names", reply.keyring.holders())
             .field("nodes", reply.keyring.nodes().nodes)
             .field("serial", reply.keyring.nodes().serial);
+    if (!reply.previous_uses.empty()) map.field("previous_uses", reply.previous_uses);
     if (accounts == auth::Accounts()) return;
     map.field("login_required", accounts.required).field("signers", accounts.signers);
     if (reply.name.empty())

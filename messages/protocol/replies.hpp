@@ -116,6 +116,8 @@ void append_reply(std::string& out, const ReplyHead& head, const KeepAliveReply&
 void append_reply(std::string& out, const ReplyHead& head, const IncarnateReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const BackupReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const BackupScheduledReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const ViewReply& reply);
+void append_reply(std::string& out, const ReplyHead& head, const ViewClosedReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const KeysReply& reply);
 void append_reply(std::string& out, const ReplyHead& head, const AuditReply& reply);
 

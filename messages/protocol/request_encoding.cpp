@@ -140,6 +140,7 @@ void encode_into(FieldWriter out, const Scan& scan) {
     if (!scan.whole || scan.up_to_limit) out.add(Field::limit, scan.limit);
     add_flag(out, Field::keys_only, scan.keys_only);
     add_flag(out, Field::with_size, scan.with_size);
+    add_flag(out, Field::with_crc, scan.with_crc);
     add_flag(out, Field::reverse, scan.reverse);
     add_flag(out, Field::whole, scan.whole);
     if (scan.sort) add_choice(out, Field::sort, kSortByNames, *scan.sort);
@@ -334,6 +335,7 @@ void encode_into(FieldWriter out, const Incarnate& incarnate) {
     out.add({kOpField<Incarnate>, {Field::above, incarnate.above.value}});
     add_flag(out, Field::skip_only, incarnate.skip_only);
     add_nonzero(out, Field::epoch, static_cast<std::uint64_t>(incarnate.epoch.value));
+    add_nonempty(out, Field::succeeds, incarnate.succeeds);
 }
 
 void encode_into(FieldWriter out, const Backup& backup) {
@@ -342,6 +344,12 @@ void encode_into(FieldWriter out, const Backup& backup) {
     add_nonzero(out, Field::offset, backup.offset);
     if (backup.local) add_consistency(out, Consistency::local);
     add_flag(out, Field::schedule, backup.schedule);
+    if (backup.view_prefix) out.add(Field::prefix, Binary{*backup.view_prefix});
+    add_nonzero(out, Field::view, backup.view);
+    if (backup.by_revision) add_choice(out, Field::sort, kSortByNames, SortBy::revision);
+    add_flag(out, Field::with_ttl, backup.with_ttl);
+    add_flag(out, Field::keys_only, backup.keys_only);
+    add_flag(out, Field::close, backup.close);
 }
 
 }  // namespace raftbus::client

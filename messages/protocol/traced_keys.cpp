@@ -2,6 +2,7 @@
 #include "messages/protocol/traced_keys.hpp"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/fnv.hpp"
 #include "messages/text.hpp"
@@ -77,10 +78,8 @@ bool traced_keys_include(std::string_view encoded, std::string_view key) {
     return false;
 }
 
-std::optional<bool> traced_keys_touch_prefix(std::string_view encoded, std::string_view prefix) {
+bool traced_keys_touch_prefix(std::string_view encoded, std::string_view prefix) {
     const std::string in_hex = bound_in_hex(prefix);
-    const bool only_hashed =
-        encoded.contains('#') && encoded.find_first_of("=~") == std::string_view::npos;
     while (!encoded.empty()) {
         const std::string_view item = take_traced_item(encoded);
         const bool shortened = item.starts_with('~');
@@ -92,7 +91,7 @@ std::optional<bool> traced_keys_touch_prefix(std::string_view encoded, std::stri
         if ((start <= in_hex || start.starts_with(in_hex)) && (end.empty() || in_hex < end))
             return true;
     }
-    return only_hashed ? std::nullopt : std::optional(false);
+    return false;
 }
 
 }  // namespace raftbus

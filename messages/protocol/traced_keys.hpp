@@ -7,7 +7,6 @@
 // key also appears in hex: whole after `=`, or its first bytes after `~`.
 #pragma once
 
-#include <optional>
 #include <span>
 #include <string>
 
@@ -15,11 +14,10 @@
 
 namespace raftbus {
 
-// The result is never empty, so that it differs from the mark of an older release.
+// The result is never empty, so that it differs from a mark that has no facts.
 std::string encode_traced_keys(std::span<const client::KeyUse> uses);
 
 bool traced_keys_include(std::string_view encoded, std::string_view key);
-// Returns nullopt if the answer depends on a key that an older release has only hashed.
-std::optional<bool> traced_keys_touch_prefix(std::string_view encoded, std::string_view prefix);
+bool traced_keys_touch_prefix(std::string_view encoded, std::string_view prefix);
 
 }  // namespace raftbus

@@ -2,6 +2,8 @@
 #include "messages/raft/membership.hpp"
 
 #include <algorithm>
+#include <charconv>
+#include <ranges>
 
 #include "base/check.hpp"
 #include "base/endpoint.hpp"
@@ -196,7 +198,30 @@ Result<Configuration> plan_skip(Configuration now, const MemberChange& change) {
     return now;
 }
 
+// Returns `ids` with `added` at its end, without duplicates.
+std::vector<std::uint64_t> extended(std::vector<std::uint64_t> ids,
+                                    const std::vector<std::uint64_t>& added) {
+    for (const std::uint64_t id : added) {
+        std::erase(ids, id);
+        ids.push_back(id);
+    }
+    if (ids.size() > kPredecessorsMax) ids.erase(ids.begin(), ids.end() - kPredecessorsMax);
+    return ids;
+}
+
+Result<Configuration> plan_succession(Configuration now, const MemberChange& change) {
+    if (now.version < kKnowsPredecessors || change.predecessors.size() > kPredecessorsMax)
+        return Error{"this cluster cannot store these predecessors"};
+    now.predecessors = extended(now.predecessors, change.predecessors);
+    return now;
+}
+
 }  // namespace
+
+std::vector<std::uint64_t> lineage_of(const Configuration& configuration) {
+    if (configuration.cluster == 0) return configuration.predecessors;
+    return extended(configuration.predecessors, {configuration.cluster});
+}
 
 const Member* Configuration::find(NodeId node) const {
     const Member* member = among(members, node);
@@ -324,6 +349,10 @@ bool fulfilled(const Configuration& now, const MemberChange& change) {
             return now.incarnation.id == change.incarnation;
         case ChangeKind::skip:  // only the index of the configuration shows it
             return false;
+        case ChangeKind::succeed:
+            return std::ranges::all_of(change.predecessors, [&](std::uint64_t id) {
+                return std::ranges::contains(now.predecessors, id);
+            });
         case ChangeKind::update:
         case ChangeKind::moved:
             return known && (wanted.peer.empty() || known->peer == wanted.peer) &&
@@ -348,6 +377,8 @@ Result<Configuration> planned(const Configuration& now, const MemberChange& chan
             return plan_incarnation(now, change);
         case ChangeKind::skip:
             return plan_skip(now, change);
+        case ChangeKind::succeed:
+            return plan_succession(now, change);
         case ChangeKind::update:
         case ChangeKind::moved:
             return plan_update(now, change);
@@ -393,6 +424,17 @@ Stranger stranger(const Configuration& own, LogIndex in_force, NodeId node,
 
 std::string id_text(std::uint64_t id) {
     return hex(id);
+}
+
+std::vector<std::uint64_t> ids_in(std::string_view text) {
+    std::vector<std::uint64_t> ids;
+    for (const auto part : std::views::split(text, ',')) {
+        std::uint64_t id = 0;
+        std::from_chars(part.data(), part.data() + part.size(), id, 16);
+        if (id == 0 || id_text(id) != std::string_view(part)) return {};
+        ids.push_back(id);
+    }
+    return ids;
 }
 
 std::string endpoint_fault(std::string_view endpoint) {

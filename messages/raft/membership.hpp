@@ -68,9 +68,14 @@ struct Configuration {
     std::string by = {};        // the name that asked for it; empty: the cluster itself, or no name
     WallTime asked = {};        // when, by the leader's clock; 0 without a name
     WallTime epoch = {};        // revision_by_clock() counts from here; 0: the cluster has no epoch
-    std::size_t fields_in_use() const { return epoch == WallTime() ? 9 : 10; }
+    // The ids of the clusters whose clients may move to this one, oldest first.
+    std::vector<std::uint64_t> predecessors = {};
+    std::size_t fields_in_use() const {
+        if (!predecessors.empty()) return 11;
+        return epoch == WallTime() ? 9 : 10;
+    }
     RAFTBUS_FIELDS(Configuration, members, before, removed, version, incarnation, cluster, formed,
-                   by, asked, epoch);
+                   by, asked, epoch, predecessors);
 
     bool joint() const { return !before.empty(); }
     // Looks among the members and, while joint, among those before; null: in neither.
@@ -91,6 +96,10 @@ struct Configuration {
     // majorities always share a directory, not only a node's id.
     bool counts(NodeId node, std::uint64_t disk) const;
 };
+
+inline constexpr std::size_t kPredecessorsMax = 64;  // A cluster forgets the oldest beyond these.
+// Returns the predecessors of a cluster that succeeds the one with this configuration.
+std::vector<std::uint64_t> lineage_of(const Configuration& configuration);
 
 // The members may come in any order.
 Configuration configuration_of(std::vector<Member> members);
@@ -153,7 +162,8 @@ struct StoredConfiguration {
 
 // `update`: an operator gives a member another
 // address; `moved`: the member itself does. `skip`: the leader leaves out the
-// indexes up to `above`, and appends a configuration after them.
+// indexes up to `above`, and appends a configuration after them. `succeed`: the cluster gets
+// further predecessors.
 enum class ChangeKind : std::uint8_t {
     add,
     remove,
@@ -162,7 +172,8 @@ enum class ChangeKind : std::uint8_t {
     incarnate,
     update,
     moved,
-    skip
+    skip,
+    succeed
 };
 
 struct MemberChange {
@@ -176,8 +187,12 @@ struct MemberChange {
     std::uint64_t incarnation = 0;  // its id
     LogIndex above;
     WallTime epoch = {};  // incarnate, skip: the epoch that `above` counts from; 0: the cluster's
-    std::size_t fields_in_use() const { return epoch == WallTime() ? 4 : 5; }
-    RAFTBUS_FIELDS(MemberChange, kind, member, incarnation, above, epoch);
+    std::vector<std::uint64_t> predecessors = {};  // succeed: the ids to add, oldest first
+    std::size_t fields_in_use() const {
+        if (!predecessors.empty()) return 6;
+        return epoch == WallTime() ? 4 : 5;
+    }
+    RAFTBUS_FIELDS(MemberChange, kind, member, incarnation, above, epoch, predecessors);
 };
 
 // The change is complete. `now` is not joint.
@@ -206,6 +221,8 @@ Stranger stranger(const Configuration& own, LogIndex in_force, NodeId node,
                   const Credentials& credentials);
 // The id of a cluster, as operators read it.
 [[gnu::cold]] std::string id_text(std::uint64_t id);
+// Reads such ids, which commas separate. Returns an empty list if any of them is invalid.
+std::vector<std::uint64_t> ids_in(std::string_view text);
 
 // Why other nodes could not connect to the endpoint; empty: they could.
 std::string endpoint_fault(std::string_view endpoint);

@@ -28,9 +28,17 @@ struct Versions {
 // A release supports its own cluster version and the previous one. `oldest` is the floor: a leader
 // raises an older configuration to it at once, and gateways hold writes until that is committed.
 // Stored data may have any older version (storage/old/old_rules.hpp).
-inline constexpr Versions kVersions{14, 15};
-// From this version on, a SET with keep_ttl fails on an absent key.
-inline constexpr std::uint32_t kKnowsStrictKeepTtl = 15;
+inline constexpr Versions kVersions{15, 16};
+// A node that supports this version understands the sign of life of bus/peers/slow_arrivals.hpp.
+inline constexpr std::uint32_t kKnowsSignsOfLife = 16;
+// From this version on, a configuration can name the predecessors of its cluster.
+inline constexpr std::uint32_t kKnowsPredecessors = 16;
+// A node that supports this version reports the use of previous keys.
+inline constexpr std::uint32_t kKnowsPreviousUses = 16;
+// From this version on, the keyring can invite nodes and restore users.
+inline constexpr std::uint32_t kKnowsInvitations = 16;
+// From this version on, each node serves frozen views.
+inline constexpr std::uint32_t kKnowsViews = 16;
 
 // "1", or "1..2".
 inline std::string to_text(const Versions& versions) {

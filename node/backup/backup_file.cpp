@@ -168,7 +168,7 @@ std::string local_warning(const BackupHead& head) {
 // ---- writing
 
 void BackupWriter::begin(const BackupHead& head) {
-    if (!to_stdout()) file_.emplace(path_);
+    if (!to_stdout()) file_.emplace(path_, replaces_);
     left_ = head.size;
     write(encode(head));
 }

@@ -54,12 +54,12 @@ std::string local_warning(const BackupHead& head);
 // In version 1 the state has no attachments. Only a backup with `at` is of version 3.
 inline constexpr std::uint32_t kBackupVersion = 3;
 
-// Writes the private FILE.part, and renames it once it is complete and durable; "-" is stdout. The
-// destructor removes an unfinished part. Throws Failure.
+// Writes a backup as a WholeFile; "-" is stdout. Throws Failure.
 class BackupWriter {
 public:
-    // `out` is where "-" writes to.
-    BackupWriter(std::string path, std::ostream& out) : path_(std::move(path)), out_(out) {}
+    // `out` is where "-" writes to. `replaces` is as for WholeFile.
+    BackupWriter(std::string path, std::ostream& out, bool replaces = false)
+        : path_(std::move(path)), out_(out), replaces_(replaces) {}
 
     void begin(const BackupHead& head);
     void add(std::string_view bytes);
@@ -71,6 +71,7 @@ private:
 
     const std::string path_;
     std::ostream& out_;
+    const bool replaces_;
     std::optional<WholeFile> file_;
     std::uint64_t left_ = 0;  // of the state
     std::uint32_t crc_ = 0;

@@ -20,25 +20,32 @@ void BackupRetention::note_intact(const File& file, std::uint64_t revision) {
     intact_[file.path] = {file.bytes, file.modified, revision};
 }
 
+std::vector<BackupRetention::File> BackupRetention::regular(const std::vector<File>& files) const {
+    std::vector<File> found;
+    for (const File& file : files)
+        if (found.empty() ||
+            file.made_seconds - found.back().made_seconds >= interval_ / std::chrono::seconds(1))
+            found.push_back(file);
+    return found;
+}
+
 void BackupRetention::prune(const std::vector<File>& files) {
     std::erase_if(intact_, [&](const auto& known) {
         return !std::ranges::contains(files, known.first, &File::path);
     });
     if (files.size() <= keep_) return;
+    const std::vector<File> scheduled = regular(files);
     std::uint64_t kept = 0;
+    bool has_newest = false;
     for (auto file = files.rbegin(); file != files.rend(); ++file) {
-        if (kept == keep_) {
+        const bool is_regular = std::ranges::contains(scheduled, file->path, &File::path);
+        if (kept == keep_ || (has_newest && !is_regular)) {
             if (!is_newer_backup(file->path)) std::filesystem::remove(file->path);
         } else if (revision_of(*file)) {
-            ++kept;
+            has_newest = true;
+            kept += is_regular;
         }
     }
-}
-
-void BackupRetention::replace(const std::vector<File>& files,
-                              const std::filesystem::path& replaced) const {
-    if (files.size() > keep_ && files[files.size() - 2].path == replaced)
-        std::filesystem::remove(replaced);
 }
 
 void BackupRetention::make_room(const std::vector<File>& files, std::uint64_t bytes) {

@@ -40,7 +40,7 @@ NativeRequest linearizable_read() {
 BackupScheduler::BackupScheduler(BackupSettings settings, spdlog::logger& log)
     : settings_(std::move(settings)),
       log_(log),
-      retention_(settings_.keep, [this] { pause(0s); }, log) {
+      retention_(settings_.keep, settings_.interval, [this] { pause(0s); }, log) {
     meters_.started_seconds = unix_seconds();
 }
 
@@ -93,12 +93,12 @@ BackupDirectory BackupScheduler::directory_for(const Value& status) const {
             NodeId(static_cast<std::uint32_t>(status[Field::node].number()))};
 }
 
-// Returns the time until the next backup is due.
-Duration BackupScheduler::note_newest(const BackupDirectory::File& file) {
-    meters_.bytes = file.bytes;
-    meters_.made_seconds = file.made_seconds;
-    return std::chrono::seconds(file.made_seconds) + settings_.interval -
-           Duration(wall_now().value);
+// Returns the time until the next regular backup is due. An extra backup does not postpone it.
+Duration BackupScheduler::note_newest(const std::vector<BackupDirectory::File>& files) {
+    meters_.bytes = files.back().bytes;
+    meters_.made_seconds = files.back().made_seconds;
+    return std::chrono::seconds(retention_.regular(files).back().made_seconds) +
+           settings_.interval - Duration(wall_now().value);
 }
 
 Duration BackupScheduler::time_until_due() {
@@ -111,7 +111,7 @@ Duration BackupScheduler::time_until_due() {
                   revision.error().message);
         return 0s;
     }
-    const Duration left = note_newest(files.back());
+    const Duration left = note_newest(files);
     // A restore raises the revisions, so a node also notices a restore that it was not told of.
     const bool restored = status[Field::applied].number() >= *revision + kIncarnationGap;
     return restored || requests_ != requests_served_ ? 0s : left;
@@ -154,13 +154,12 @@ Duration BackupScheduler::back_up_if_due() {
     };
     const BackupDirectory::File file = directory.add(head, next_piece, [this] { pause(0s); });
     retention_.note_intact(file, head.revision);
-    const bool was_requested = std::exchange(requests_served_, requests) != requests;
-    if (was_requested) retention_.replace(directory.list(unix_seconds()), requested_);
-    requested_ = was_requested ? file.path : std::filesystem::path();
-    const Duration left = note_newest(file);
+    requests_served_ = requests;
+    const auto files = directory.list(std::max(unix_seconds(), file.made_seconds));
+    const Duration left = files.empty() ? Duration() : note_newest(files);
     log_.info("wrote and verified the backup {} of revision {} ({})", file.path.string(),
               head.revision, bytes_text(file.bytes));
-    retention_.prune(directory.list(unix_seconds()));
+    retention_.prune(files);
     return left;
 }
 

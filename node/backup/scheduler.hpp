@@ -47,7 +47,7 @@ private:
     Duration back_up_if_due();
     Duration catch_up();
     Duration time_until_due();
-    Duration note_newest(const BackupDirectory::File& file);
+    Duration note_newest(const std::vector<BackupDirectory::File>& files);
     BackupDirectory directory_for(const Value& status) const;
     static constexpr Duration kRequestTimeout = std::chrono::seconds(60);
     Value ask(NativeRequest request, Duration timeout = kRequestTimeout);
@@ -66,9 +66,6 @@ private:
     // The calls of back_up_soon() so far, and those that had come before the newest backup began.
     std::atomic<std::uint64_t> requests_{0};
     std::uint64_t requests_served_ = 0;
-    // The newest backup, if it was requested. The next requested one replaces it, so that a series
-    // of imports cannot displace all the backups from before them.
-    std::filesystem::path requested_;
 };
 
 }  // namespace raftbus::node

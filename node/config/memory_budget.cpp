@@ -84,6 +84,8 @@ void MemoryBudget::apply(NodeSettings& settings, const Options& options,
     table("recording-bytes", settings.recording_bytes, 4 * kGiB);
     // The block cache keeps the rest for scans.
     settings.state.record_cache_bytes = state_bytes() - std::max(state_bytes() / 8, 16 * kMiB);
+    // A lone sort gets two thirds of this memory, and holds it only during a snapshot.
+    settings.state.sort_bytes = bytes_ / 16 * 3;
     std::uint64_t& tail_bytes = settings.raft.tail_bytes_max;
     tail_bytes = between(tail_bytes / 2, tail_bytes);
     // Nothing is flushed during a long deletion, whose duration grows with the data.

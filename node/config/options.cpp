@@ -9,7 +9,9 @@
 
 #include "base/fnv.hpp"
 #include "base/program/failure.hpp"
+#include "clients/cpp/blocking/key_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/auth/curve.hpp"
 #include "messages/peers/machine_cluster.hpp"
 #include "node/config/memory_budget.hpp"
 #include "node/config/port_rules.hpp"
@@ -166,6 +168,9 @@ void complete_security(const Options& options, NodeSettings& settings) {
         refuse_option(options, "key-file",
                       "is only used with --join, and does not secure this node",
                       "pass the node's own key file with --keys");
+    if (!settings.invitation.empty())
+        refuse_option(options, "invitation", "needs --keys",
+                      "add the path at which the node creates its key file");
     if (is_given(options, "peer-encryption"))
         refuse_option(options, "peer-encryption", "needs --keys",
                       "create key files with raftbus keys init");
@@ -213,6 +218,24 @@ NodeSettings read_rows(const Options& options) {
     for (const node_config::Row& row : node_config::kRows)
         if (const Setting* setting = options.find(row.name)) read_row(row, *setting, settings);
     return settings;
+}
+
+// All hosts can then share one configuration. Its `peers` do not concern a node that joined later.
+void take_id_from_key_file(NodeSettings& settings) {
+    if (settings.id || settings.keys.empty()) return;
+    std::error_code error;
+    if (std::filesystem::is_directory(settings.keys, error)) return;
+    if (!settings.invitation.empty() && !is_invited(settings) &&
+        !std::filesystem::exists(settings.keys, error) && !error)
+        throw Failure(Exit::refused,
+                      fmt::format("neither the key file {} nor the invitation {} exists",
+                                  settings.keys, settings.invitation),
+                      "to join a running cluster, copy the file from raftbus members invite; to "
+                      "form a new one, install this node's file from raftbus keys init");
+    settings.id = is_invited(settings) ? or_refuse(read_invitation(settings.invitation)).node
+                                       : node_keys_in(settings.keys).node;
+    if (!std::ranges::contains(settings.members, settings.id, &Member::node))
+        settings.members.clear();
 }
 
 NodeSettings apply_rules(const Options& options, NodeSettings settings, const HostMemory& host) {
@@ -271,6 +294,12 @@ std::string default_peer(NodeId id) {
                   : std::string{};
 }
 
+bool is_invited(const NodeSettings& settings) {
+    std::error_code unknown;  // Reading the key file reports it.
+    return std::filesystem::exists(settings.invitation, unknown) &&
+           !std::filesystem::exists(settings.keys, unknown) && !unknown;
+}
+
 std::string configured_peer_bind(const NodeSettings& settings) {
     const auto self = std::ranges::find(settings.members, settings.id, &Member::node);
     return settings.peer_bind.empty() && self != settings.members.end() ? self->peer
@@ -287,7 +316,9 @@ std::string memory_warning(const NodeSettings& settings, const HostMemory& host)
 }
 
 NodeSettings node_settings(const Options& options, const HostMemory& host) {
-    NodeSettings settings = apply_rules(options, read_rows(options), host);
+    NodeSettings settings = read_rows(options);
+    take_id_from_key_file(settings);
+    settings = apply_rules(options, std::move(settings), host);
     check_etcd_settings(settings);
     return settings;
 }

@@ -83,6 +83,7 @@ struct NodeSettings {
     std::string keys;  // path of this node's key file; empty: it runs without keys
     PeerEncryption peer_encryption = PeerEncryption::require;
     std::string plain_client;  // empty: none
+    std::string invitation;    // The path of a file, which need not exist; empty: none.
     std::string join_key;      // path of an operator's key file; empty: found as by other commands
     // Of one address; 0: no limit. Without keys there is none unless it is given.
     std::uint64_t connections_per_address_max = 2'500;
@@ -140,6 +141,9 @@ void use_machine(NodeSettings& settings, const MachineType* machine);
 // Like node_settings(), but substitutes a missing --id or --data. A file that several nodes share
 // may leave those two to the command line.
 NodeSettings partial_node_settings(const Options& options);
+
+// Returns true if the node has an invitation, and no key file yet.
+bool is_invited(const NodeSettings& settings);
 
 // Returns the address to listen on for peers; empty if only the data directory has it.
 std::string configured_peer_bind(const NodeSettings& settings);

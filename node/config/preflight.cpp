@@ -10,6 +10,7 @@
 #include "base/program/failure.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "clients/cpp/blocking/key_files.hpp"
+#include "messages/auth/curve.hpp"
 #include "node/config/table.hpp"
 
 namespace raftbus::node {
@@ -55,8 +56,11 @@ std::vector<std::string> check_node_options(const Options& options) {
     if (const std::string warning = memory_warning(settings); !warning.empty())
         warnings.push_back(warning);
     if (settings.keys.empty()) return warnings;
-    if (::access(settings.keys.c_str(), R_OK) != 0 && errno == EACCES)
-        warnings.push_back(settings.keys + " was not checked, because this user cannot read it");
+    const std::string& path = is_invited(settings) ? settings.invitation : settings.keys;
+    if (::access(path.c_str(), R_OK) != 0 && errno == EACCES)
+        warnings.push_back(path + " was not checked, because this user cannot read it");
+    else if (is_invited(settings))
+        or_refuse(read_invitation(path));
     else if (options.given(node_config::Name("id").text))
         keys_of_node(settings.keys, settings.id);
     else

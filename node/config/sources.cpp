@@ -104,6 +104,14 @@ void resolve_lease_unit(Options& options) {
     options.replace(name, std::move(setting));
 }
 
+// Other durations without a unit count milliseconds, but etcd's flag for this one counts seconds.
+void require_unit_of_token_ttl(const Options& options) {
+    const Setting* ttl = options.find(node_config::Name("etcd-token-ttl").text);
+    if (ttl != nullptr && duration_of(*ttl, 1s) != duration_of(*ttl, 1ms))
+        refuse(*ttl, "has no unit",
+               fmt::format("write {0}s for seconds, or {0}m for minutes", ttl->value));
+}
+
 }  // namespace
 
 Options read_node_options(Options flags, const Environment& environment,
@@ -125,6 +133,7 @@ Options read_node_options(Options flags, const Environment& environment,
     const std::string data = options.text(node_config::Name("data").text);
     resolve_cluster_name(options, data);
     if (file_may_set_lease) resolve_lease_unit(options);
+    require_unit_of_token_ttl(options);
     return options;
 }
 

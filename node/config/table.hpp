@@ -20,7 +20,8 @@ inline constexpr Row kRows[] = {
     {.name = "id",
      .kind = Custom{"N", read_id},
      .help = "this node's ID: its number in --peers, or an unused number with --join. The word "
-             "hostname takes the number at the end of the host's name, plus one",
+             "hostname takes the number at the end of the host's name, plus one (default: the "
+             "node of the --keys file, or of the --invitation)",
      .example = "1",
      .enabled = true,
      .section = "identity"},
@@ -162,8 +163,13 @@ inline constexpr Row kRows[] = {
      .help = "this node's key file from raftbus keys init, or the directory that holds it; enables "
              "encryption and authentication "
              "on the peer, client and trace ports",
-     .example = "/etc/raftbus/node.key",
+     .example = "/var/lib/raftbus-keys/node.key",
      .section = "encryption, authentication and auditing (docs/operations/security.md)"},
+    {.name = "invitation",
+     .kind = Path{RAFTBUS_AT(invitation), "FILE"},
+     .help = "a file from raftbus members invite. If it exists and the --keys file does not, the "
+             "node joins the cluster, and creates that key file",
+     .example = "/etc/raftbus/invitation"},
     {.name = "key-file",
      .kind = Path{RAFTBUS_AT(join_key), "FILE"},
      .help = "with --keys, and --join or --discover: an operator's key file, which authorizes the "

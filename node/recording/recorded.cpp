@@ -107,12 +107,8 @@ void Recorded::cancel_timer(TimerId id) {
     world_.cancel_timer(id);
 }
 
-void Recorded::run_in_background(JobId id, JobWork work) {
-    world_.run_in_background(id, listened_to(id, std::move(work)));
-}
-
-void Recorded::read_in_background(JobId id, JobWork work) {
-    world_.read_in_background(id, listened_to(id, std::move(work)));
+void Recorded::run_in_background(JobId id, JobKind kind, JobWork work) {
+    world_.run_in_background(id, kind, listened_to(id, std::move(work)));
 }
 
 // A job works on data that nobody changes meanwhile, so a replay may run it as late as it likes.

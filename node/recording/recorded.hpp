@@ -60,8 +60,8 @@ private:
     void post(Address to, AnyMessage&& message, const Cause& cause) override;
     void set_timer(TimerId id, Duration after) override;
     void cancel_timer(TimerId id) override;
-    void run_in_background(JobId id, JobWork work) override;
-    void read_in_background(JobId id, JobWork work) override;
+    void run_in_background(JobId id, JobKind kind, JobWork work) override;
+    void pass_on_messages() override { world_.pass_on_messages(); }
     void log(LogLevel level, std::string_view text) override;
     // Nothing that an actor does may depend on these eight.
     void note(const Incident& incident, std::string_view text) override {

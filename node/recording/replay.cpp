@@ -111,8 +111,7 @@ public:
     bool found(bool) override { return script_.draw() != 0; }
     void set_timer(TimerId, Duration) override {}
     void cancel_timer(TimerId) override {}
-    void run_in_background(JobId, JobWork) override {}
-    void read_in_background(JobId, JobWork) override {}
+    void run_in_background(JobId, JobKind, JobWork) override {}
     void log(LogLevel, std::string_view) override {}
     bool traced() const override { return bool(script_.mark); }
     void mark(RequestId request, std::string_view text, const MarkFacts& facts) override {

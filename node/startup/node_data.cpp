@@ -9,6 +9,7 @@
 #include "node/inspector.hpp"
 #include "node/startup/address_change.hpp"
 #include "node/startup/file_budget.hpp"
+#include "node/startup/invitation.hpp"
 #include "node/startup/own_identity.hpp"
 #include "node/startup/trails.hpp"
 #include "node/test_hooks.hpp"
@@ -100,6 +101,7 @@ void open_state(NodeData& data, const NodeSettings& settings, std::shared_ptr<Va
     state_options.make_room = [disk = data.disk.get()](bool start) {
         return disk->release_reserve(start);
     };
+    state_options.hold_reserve = [disk = data.disk.get()] { return disk->hold_reserve(); };
     state_options.failed = [&hooks, &log](const std::string& what) {
         fail_fatally(what + ". Check the disk before you restart the node", hooks, log);
     };
@@ -128,6 +130,7 @@ void refuse_etcd_directory(const std::string& data) {
 NodeData open_node_data(const NodeSettings& settings, Inspector& inspector, const NodeHooks& hooks,
                         spdlog::logger& log) try {
     refuse_etcd_directory(settings.data);
+    accept_invitation(settings, log);
     NodeData data;
     data.keys = keys_for(settings);
     data.disk = or_refuse(open_posix_disk(settings.data, settings.disk));

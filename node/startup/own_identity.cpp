@@ -75,7 +75,10 @@ Identity identity_for(Disk& disk, const NodeSettings& settings,
     if (!known) {
         if (settings.members.empty()) {
             throw Failure(
-                Exit::refused, "--peers is missing",
+                Exit::refused,
+                keys
+                    ? fmt::format("--peers is missing, or does not list node {}", settings.id.value)
+                    : "--peers is missing",
                 fmt::format("{} is new: list all nodes with --peers {}=tcp://127.0.0.1:7239,…, or "
                             "join a running cluster with --join tcp://127.0.0.1:7238",
                             settings.data, settings.id.value));

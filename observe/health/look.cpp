@@ -97,7 +97,7 @@ const Looks& Looker::look(Duration patience) {
     try {
         blocking::Client client(std::ranges::to<std::vector>(endpoints), patience, like_.key(),
                                 like_.context());
-        members_ = blocking::survey(client, patience);
+        members_ = blocking::survey_again(client, patience, cluster_);
     } catch (const std::exception& failure) {  // also of libzmq, when files run out
         throw_if_interrupted();
         look.trouble = failure.what();
@@ -169,8 +169,14 @@ void Looker::ask_the_silent(Look& look, Duration patience) try {
     auto answers = ask_nodes(like_, silent, question_, patience);
     for (NodeLook& node : look.nodes) {
         const NodeAnswer& vitals = answers[node.node];
-        if (vitals.value["status"].empty()) continue;
-        node.status = vitals.value["status"];
+        const Value& status = vitals.value["status"];
+        if (status.empty()) continue;
+        if (const std::string_view cluster = status[Field::cluster].text();
+            !cluster.empty() && !cluster_.empty() && cluster != cluster_) {
+            node.reason = "a node of another cluster has its address";
+            continue;
+        }
+        node.status = status;
         node.figures = Figures(vitals.value["metrics"].text());
         node.vitals = vitals;
     }

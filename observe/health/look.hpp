@@ -87,6 +87,7 @@ private:
 
     const blocking::Client& like_;
     Value::Map question_{{"ask", "vitals"}};
+    std::string cluster_;  // The id of the cluster that the looks follow.
     std::vector<blocking::NodeView> members_;
     std::map<std::uint64_t, blocking::NodeView>
         known_;  // each member as it last answered, or was described

@@ -5,6 +5,7 @@
 
 #include "base/os/clock.hpp"
 #include "base/program/interrupt.hpp"
+#include "clients/cpp/core/lock_layout.hpp"
 #include "observe/health/connections.hpp"
 
 namespace raftbus::observe {
@@ -43,6 +44,9 @@ std::vector<OverdueLock> overdue_locks(const Look& look) {
     }
     std::vector<OverdueLock> overdue;
     for (const Value* write : last_lock_writes(nodes)) {
+        const std::string_view key = (*write)["lock"].text();
+        if (const auto keys = LockKeys::around(key); keys && !key.starts_with(keys->holders()))
+            continue;  // A waiter holds nothing.
         const Duration ttl = time_in((*write)["ttl_ms"]), age = time_in((*write)["ago_ms"]);
         // A holder renews its lock after a third of the TTL (docs/clients/coordination.md).
         const Duration due = std::min(ttl, ttl / 3 + std::max(ttl / 20, kLateByMin));

@@ -75,7 +75,9 @@ Value::Map forwarded_fields(const Value& request) {
 Calls::Calls(blocking::Client& like, bool writes, Faults* faults)
     : writes_(writes),
       faults_(faults),
-      client_(all_endpoints(like), like.timeout(), like.key(), like.context()) {}
+      client_(all_endpoints(like), like.timeout(), like.key(), like.context()) {
+    client_.follow_cluster(like.key_path());
+}
 
 Value Calls::call(const Value& request) {
     if (request[Field::op].text() == "fault" && faults_) {
@@ -94,6 +96,7 @@ Value Calls::ask_cluster(const Value& request) {
     const std::string_view op = request[Field::op].text();
     const Read read = [this](NativeRequest asked) { return client_.ask(std::move(asked)); };
     const std::scoped_lock lock(mutex_);
+    client_.await_new_key();
     if (op == "list") return list_keys(read, request);
     if (op == "count") return count_keys(read, request);
     if (op == "locks") return list_locks(read, request);

@@ -31,12 +31,13 @@ void drop_frames_of_polls(std::vector<TraceEvent>& events) {
 }  // namespace
 
 Gatherer::Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, auth::ClientKey key,
-                   blocking::SharedContext context)
+                   blocking::SharedContext context, std::string key_path)
     : feed_(feed),
       keys_(keys),
       client_(std::move(endpoints), kFrameEvery, std::move(key), std::move(context)),
-      thread_([this](const std::stop_token& stop) {
+      thread_([this, key_path = std::move(key_path)](const std::stop_token& stop) {
           enter_thread("raftbus-page");
+          if (!key_path.empty()) client_.follow_cluster(key_path);
           Looker looker(client_);
           if (keys_ == Keys::hidden) looker.hide_keys();
           while (!stop.stop_requested()) {
@@ -52,6 +53,7 @@ Gatherer::Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, au
       }) {}
 
 void Gatherer::sample(Looker& looker) {
+    client_.await_new_key();
     const WallTime at = wall_now();
     feed_.trends().add(at, looker.look().back());
 }
@@ -62,6 +64,7 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
                   {client_, EventClass::others}};
     Housekeeping polls;
     while (feed_.is_read() && !stop.stop_requested()) {
+        client_.await_new_key();
         const Moment next = steady_now() + kFrameEvery;
         const WallTime at = wall_now();
         looker.look();

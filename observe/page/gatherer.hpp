@@ -19,8 +19,10 @@ public:
     // Whether the feed's readers may see the keys of requests.
     enum class Keys : std::uint8_t { hidden, shown };
 
+    // If `key` comes from a file that may be replaced, `key_path` names that file.
     Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, auth::ClientKey key = {},
-             blocking::SharedContext context = blocking::started_context());
+             blocking::SharedContext context = blocking::started_context(),
+             std::string key_path = {});
 
 private:
     void gather(Looker& looker, const std::stop_token& stop);
@@ -28,7 +30,7 @@ private:
 
     Feed& feed_;
     const Keys keys_;
-    const blocking::Client client_;
+    blocking::Client client_;  // After the constructor, only the thread uses it.
     std::jthread thread_;
 };
 

@@ -14,8 +14,8 @@ namespace {
 // Reads the keys with a prefix in ascending order, one SCAN at a time.
 class KeyCursor {
 public:
-    KeyCursor(const Read& read, const Value& request)
-        : read_(read),
+    KeyCursor(ReadScan read, const Value& request)
+        : read_(std::move(read)),
           prefix_(request[Field::prefix].text()),
           end_(client::end_of_prefix(prefix_)) {
         seek(std::max(prefix_, std::string(request[Field::start].text())));
@@ -44,17 +44,10 @@ public:
     }
 
 private:
-    const Read& read_;
+    const ReadScan read_;
     const std::string prefix_;
     const std::optional<std::string> end_;
     std::optional<std::string> start_;  // The least key that was not read; nothing at the end.
-};
-
-struct ListedRow {
-    std::string name;            // A key, or a folder with its closing "/".
-    std::uint64_t revision = 0;  // Only for a key.
-    std::uint64_t count = 0;     // The keys that were seen in a folder; 0 for a key.
-    bool exact = true;           // False if the folder may contain further keys.
 };
 
 // The SCAN before these reads was linearizable, so they need no further round of heartbeats.
@@ -89,7 +82,7 @@ Value::List describe_rows(const Read& read, const std::vector<ListedRow>& rows,
 
 }  // namespace
 
-Value list_keys(const Read& read, const Value& request, const ListingLimits& limits) {
+ListedPage list_rows(const ReadScan& read, const Value& request, const ListingLimits& limits) {
     const std::size_t depth = request[Field::prefix].text().size();
     const std::string_view wanted = request["contains"].text();
     const bool flat = request["flat"].is_true() || !wanted.empty();
@@ -124,10 +117,15 @@ Value list_keys(const Read& read, const Value& request, const ListingLimits& lim
             cursor.seek(client::end_of_prefix(rows.back().name));
         }
     } while (!cursor.done() && !overflows && steady_now() < deadline);
+    return {std::move(rows), examined, cursor.next()};
+}
+
+Value list_keys(const Read& read, const Value& request, const ListingLimits& limits) {
+    const ListedPage page = list_rows(read, request, limits);
     return Value::Map{{"ok", true},
-                      {"rows", describe_rows(read, rows, limits)},
-                      {"examined", examined},
-                      {"next", cursor.next()}};
+                      {"rows", describe_rows(read, page.rows, limits)},
+                      {"examined", page.examined},
+                      {"next", page.next}};
 }
 
 Value::List describe_keys(const Read& read, const Value::List& items, const ListingLimits& limits) {

@@ -3,10 +3,13 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <set>
 
 #include "base/program/failure.hpp"
+#include "clients/cpp/core/lock_layout.hpp"
 #include "messages/protocol/field.hpp"
+#include "messages/protocol/key_prefix.hpp"
 #include "messages/protocol/lock_keys.hpp"
 
 namespace raftbus::observe::page {
@@ -40,6 +43,10 @@ std::optional<LockQueue> queue_of(std::string_view key, std::uint64_t lease) {
     return LockQueue{std::string(key.substr(0, key.size() - kSequenceDigits))};
 }
 
+client::Scan first_contenders(std::string_view prefix) {
+    return {.keys = client::Prefix{prefix}, .limit = kContendersShown, .keys_only = true};
+}
+
 // One page of locks. Invariant: a key is either a plain lock or a contender, and never both.
 class LockSearch {
 public:
@@ -50,11 +57,17 @@ public:
         const Value page = list_keys(
             read_, Value::Map{{"prefix", prefix}, {"start", start}, {"flat", true}}, kLockLimits);
         for (const Value& row : page["rows"].list()) {
-            const Value& key = row[Field::key];
-            if (!add_contender(key.text(), row[Field::lease].number()))
-                locks_.emplace_back(Value::Map{{"name", key}, {"contenders", Value::List{row}}});
+            const std::string key(row[Field::key].text());
+            if (const std::optional<LockKeys> keys = LockKeys::around(key))
+                named_[keys->lock].has_queue = true;
+            else if (!add_contender(key, row[Field::lease].number()))
+                named_[key].row = row;
         }
-        return page["next"];
+        // A queue of any length appears on one page.
+        const std::optional<LockKeys> keys = LockKeys::around(page["next"].text());
+        if (!keys) return page["next"];
+        named_[keys->lock].has_queue = true;
+        return Blob{client::end_of_prefix(keys->queue()).value()};
     }
 
     void search_leases(const Value::List& prefixes) {
@@ -78,11 +91,38 @@ public:
     }
 
     Value page(const Value& next) && {
+        for (const auto& [key, lock] : named_) unless_refused([&] { add_named_lock(key, lock); });
         for (const LockQueue& queue : queues_) unless_refused([&] { read_queue(queue); });
         return Value::Map{{"ok", true}, {"locks", locks_}, {"next", next}, {"complete", complete_}};
     }
 
 private:
+    // What a page of the folder has shown of the key lock/NAME and of its queue.
+    struct NamedLock {
+        Value row;
+        bool has_queue = false;
+    };
+
+    void add_named_lock(const std::string& key, const NamedLock& lock) {
+        const bool is_marker = LockMarker::parse(lock.row["preview"].text()).has_value();
+        Value::List holders;
+        if (!lock.row.empty() && !is_marker) holders.push_back(lock.row);
+        Value::Map record{{"name", Blob{key}}};
+        if (lock.has_queue || is_marker) {
+            const LockKeys keys{key};
+            const Value holding = read_(first_contenders(keys.holders()));
+            const Value waiting = read_(first_contenders(keys.waiters()));
+            holders.append_range(describe_keys(read_, holding[Field::items].list(), kLockLimits));
+            record.insert(
+                record.end(),
+                {{"waiters", describe_keys(read_, waiting[Field::items].list(), kLockLimits)},
+                 {"more_holders", holding[Field::more].is_true()},
+                 {"more_waiters", waiting[Field::more].is_true()}});
+        }
+        record.emplace_back("holders", std::move(holders));
+        locks_.emplace_back(std::move(record));
+    }
+
     // Returns false if the key is no contender of a queue.
     bool add_contender(std::string_view key, std::uint64_t lease) {
         const std::optional<LockQueue> queue = queue_of(key, lease);
@@ -103,8 +143,7 @@ private:
     }
 
     void read_queue(const LockQueue& queue) {
-        client::Scan scan{
-            .keys = client::Prefix{queue.prefix}, .limit = kContendersShown, .keys_only = true};
+        client::Scan scan = first_contenders(queue.prefix);
         if (queue.of_etcd) {
             scan.with_version = true;
             scan.sort = SortBy::created;
@@ -112,14 +151,17 @@ private:
         const Value reply = read_(scan);
         const Value::List& items = reply[Field::items].list();
         if (items.empty()) return;  // The last contender has left meanwhile.
+        const Value::List rows = describe_keys(read_, items, kLockLimits);
         locks_.emplace_back(Value::Map{{"name", Blob{queue.prefix}},
-                                       {"queued", true},
-                                       {"contenders", describe_keys(read_, items, kLockLimits)},
-                                       {"more", reply[Field::more].is_true()}});
+                                       {"by_prefix", true},
+                                       {"holders", Value::List(rows.begin(), rows.begin() + 1)},
+                                       {"waiters", Value::List(rows.begin() + 1, rows.end())},
+                                       {"more_waiters", reply[Field::more].is_true()}});
     }
 
     const Read& read_;
     Value::List locks_;
+    std::map<std::string, NamedLock> named_;
     std::set<LockQueue> queues_;
     bool complete_ = true;
 };

@@ -70,17 +70,11 @@ bool shows_key(const TraceEvent& mark, const std::string& shown) {
 }
 
 bool touches_prefix(const TraceEvent& mark, const std::string& prefix) {
-    const std::optional<bool> touches =
-        mark.facts.keys.empty() ? std::nullopt : traced_keys_touch_prefix(mark.facts.keys, prefix);
-    if (touches == true) return true;
-    // The text decides for a prefix that was copied with its escapes, and for an older release.
-    const bool copied = prefix.contains('\\');
+    if (traced_keys_touch_prefix(mark.facts.keys, prefix)) return true;
+    // A prefix that was copied from a trace may have escapes.
     const std::size_t space = mark.text.find(' ');
-    if ((touches.has_value() && !copied) || is_reply(mark) || space == std::string::npos)
-        return false;
-    return with_readable_utf8(mark.text.substr(space + 1))
-        .starts_with(
-            with_readable_utf8(copied ? prefix : client::printable(prefix, prefix.size())));
+    if (!prefix.contains('\\') || is_reply(mark) || space == std::string::npos) return false;
+    return with_readable_utf8(mark.text.substr(space + 1)).starts_with(with_readable_utf8(prefix));
 }
 
 bool names_key(const TraceEvent& mark, const std::string& key) {
@@ -90,9 +84,7 @@ bool names_key(const TraceEvent& mark, const std::string& key) {
     // A key that was copied from a trace may have escapes, or be shortened.
     const bool copied = key.contains('\\') || key.ends_with("...");
     if (copied && shows_key(mark, key)) return true;
-    // The marks of older releases have only their text, which no longer changes.
-    return mark.facts.keys.empty() ? shows_key(mark, client::printable(key))
-                                   : traced_keys_include(mark.facts.keys, key);
+    return traced_keys_include(mark.facts.keys, key);
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ namespace {
 constexpr int kEventsWaitingMax = 100'000;  // more are dropped, and show as a gap
 constexpr int kKeepaliveIdleSeconds = 10;
 constexpr int kKeepaliveIntervalSeconds = 5;
-constexpr int kReconnectMs = 100;
+constexpr int kReconnectMs = 100, kConnectTimeoutMs = 2'000;
 constexpr std::size_t kBurstMax = 10'000;  // returned by one call
 
 }  // namespace
@@ -33,6 +33,7 @@ TraceSource::TraceSource(const blocking::Client& like, TraceQuery query)
     subscriber_.set(zmq::sockopt::tcp_keepalive_idle, kKeepaliveIdleSeconds);
     subscriber_.set(zmq::sockopt::tcp_keepalive_intvl, kKeepaliveIntervalSeconds);
     subscriber_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
+    subscriber_.set(zmq::sockopt::connect_timeout, kConnectTimeoutMs);
     if (query.id == 0) query.id = draw_id();
     query.with_keys = true;
     subscriber_.set(zmq::sockopt::subscribe, answer_topic(query.id));

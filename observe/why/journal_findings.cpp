@@ -10,6 +10,7 @@
 
 #include "base/program/display.hpp"
 #include "base/reminder.hpp"
+#include "clients/cpp/core/lock_layout.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/op_kinds.hpp"
 #include "messages/text.hpp"
@@ -259,6 +260,8 @@ private:
     }
 
     void add_stale_lock(const Value& write, Duration ttl, Duration age) {
+        const std::string_view key = write["lock"].text();
+        const std::string_view lock = key.substr(0, key.find(LockKeys::kQueueInfix));
         const bool has_expired = age >= ttl;
         const std::string fate = has_expired
                                      ? "did not renew it, so it expired"
@@ -266,9 +269,8 @@ private:
                                                    lasting_text(age), lasting_text(ttl - age));
         findings_.push_back(
             {.kind = "stale-lock",
-             .text = fmt::format("the holder of {} {}. The last write came {}.",
-                                 escaped(write["lock"].text()), fate,
-                                 fmt::join(words_of(node::sender_in(write)), " ")),
+             .text = fmt::format("the holder of {} {}. The last write came {}.", escaped(lock),
+                                 fate, fmt::join(words_of(node::sender_in(write)), " ")),
              .advice = "Find out why that client hangs or has ended. `raftbus top` lists waiters.",
              .ago = has_expired ? std::optional(age - ttl) : std::nullopt});
     }

@@ -71,6 +71,7 @@ void Workload::start() {
     if (cluster_.options().node.state.machine)
         machine_.emplace(cluster_, options_.clients, options_.seed / 17, options_.lost).start();
     if (options_.named) named_.start();
+    if (options_.named) invitations_.start();
     if (options_.store) store_.start();
     if (options_.store && store_.versioned()) {
         etcd_.start();
@@ -218,6 +219,7 @@ void Workload::on_reply(const ClientFrame& frame) {
     const std::string_view route = frame.route.view();
     Value reply = unpack_reply(frame.body->view());
     if (KeyClients::own(route)) return named_.on_reply(reply);
+    if (route == InvitationClients::kRoute) return invitations_.on_reply(reply);
     if (route == LimitClient::kRoute) return limits_.on_reply(reply);
     if (StoreClients::own(route)) return store_.on_reply(reply);
     if (!route.starts_with("client-")) throw RuleBroken("a reply to a client that does not exist");

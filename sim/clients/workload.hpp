@@ -12,6 +12,7 @@
 #include "sim/clients/client_frames.hpp"
 #include "sim/clients/etcd_client.hpp"
 #include "sim/clients/etcd_locker.hpp"
+#include "sim/clients/invitations.hpp"
 #include "sim/clients/key_clients.hpp"
 #include "sim/clients/limit_client.hpp"
 #include "sim/clients/lock_clients.hpp"
@@ -63,6 +64,7 @@ public:
         watchers_.calm_down();
         lockers_.calm_down();
         named_.stop();
+        invitations_.stop();
         store_.stop();
         limits_.stop();
         etcd_.stop();
@@ -152,6 +154,7 @@ private:
     WatchClients watchers_;
     LockClients lockers_;
     KeyClients named_{cluster_, ~options_.seed};
+    InvitationClients invitations_{cluster_, options_.seed / 19};
     StoreClients store_{cluster_, options_.seed / 2, options_.fastest_clock, options_.limits};
     LimitClient limits_{cluster_, options_.seed / 5};
     EtcdClient etcd_{cluster_, options_.seed / 7, options_.fastest_clock};

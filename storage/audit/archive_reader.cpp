@@ -3,6 +3,7 @@
 
 #include "messages/auth/keyring.hpp"
 #include "storage/audit/archive_walk.hpp"
+#include "storage/audit/clock_steps.hpp"
 
 namespace raftbus {
 namespace {
@@ -21,6 +22,8 @@ public:
     bool survey(const ArchiveLine& line) {
         const auto batch = line.batch_time();
         if (!batch && line.complete) return true;
+        // The smaller offset of a clock that was set back proves no delay.
+        if (const auto step = steps_.see(line); step && step->by_us < 0 && after_) return false;
         if (!passed_at_ && line.time > until_) passed_at_ = line.time;
         if (!batch) return !passed_at_;
         const Sample sample{batch->term, line.time.value - batch->clock.value};
@@ -61,6 +64,7 @@ private:
     static constexpr std::int64_t kRoundingUs = 5'000, kToleranceUs = 500'000;
 
     const WallTime until_;
+    ClockSteps steps_;
     Sample before_;                    // the last batch that was applied up to the moment
     std::optional<Sample> after_;      // the first one after it
     std::int64_t offset_ = INT64_MAX;  // the smallest of those after it
@@ -71,7 +75,7 @@ private:
 
 class ArchiveReader {
 public:
-    ArchiveReader(const std::string& directory, const ArchiveSpan& span, ArchiveSink& sink)
+    ArchiveReader(const std::string& directory, const ArchiveSpan& span, ArchiveSink* sink)
         : directory_(directory), span_(span), sink_(sink), time_(span.made) {}
 
     Result<ArchiveEnd> up_to_revision() {
@@ -93,9 +97,12 @@ public:
             return cut.doubtful() && !doubt;
         });
         if (doubt)
-            return Error{"its node lagged behind the cluster, so revisions from " +
-                         std::to_string(done.reached.next().value) +
-                         " on may have been written before that moment"};
+            return Error{
+                "its node lagged behind the cluster, or its clock was set forward, so "
+                "revisions from " +
+                std::to_string(done.reached.next().value) +
+                " on may have been written before that moment; --at " +
+                std::to_string(done.reached.value) + " leaves them out"};
         if (last) return ArchiveEnd{*last, time_};
         if (!done.fault.empty()) return Error{done.fault};
         if (done.confirmed >= *span_.until) return ArchiveEnd{done.reached, time_};
@@ -107,7 +114,40 @@ public:
         return ArchiveEnd{done.reached, time_, true};
     }
 
+    // A clock that was set back shows a time twice. One that was set forward was slow until then.
+    std::set<LogIndex> revisions_of(const std::vector<WallTime>& moments) const {
+        std::vector<ClockSteps::Step> steps;
+        ClockSteps clock;
+        walk([&](const ArchiveLine& line) {
+            if (const auto step = clock.see(line)) steps.push_back(*step);
+            return true;
+        });
+        std::set<LogIndex> revisions;
+        for (const WallTime moment : moments) {
+            if (moments.size() > 1) revisions.insert(last_change(moment, {}, LogIndex(kIndexEnd)));
+            for (const ClockSteps::Step& step : steps) {
+                if (!step.blurs(moment)) continue;
+                const WallTime shown(moment.value - std::max<std::int64_t>(step.by_us, 0));
+                revisions.insert(last_change(shown, {}, step.revision));
+                revisions.insert(last_change(moment, step.revision, LogIndex(kIndexEnd)));
+            }
+        }
+        return revisions;
+    }
+
 private:
+    // Returns the last change before `end`, and before the first line from `from` on that is later
+    // than the moment.
+    LogIndex last_change(WallTime moment, LogIndex from, LogIndex end) const {
+        LogIndex last = span_.after.index;
+        walk([&](const ArchiveLine& line) {
+            if (line.revision >= end || (line.revision >= from && line.time > moment)) return false;
+            if (!line.batch_time()) last = line.revision;
+            return true;
+        });
+        return last;
+    }
+
     ArchiveWalk walk(const VisitLine& visit) const {
         return walk_archive(directory_, span_.incarnation, span_.after.index,
                             span_.up_to.value_or(LogIndex(kIndexEnd)), visit);
@@ -115,9 +155,9 @@ private:
 
     bool tell(const ArchiveLine& line) {
         if (line.time) time_ = line.time;
-        if (const auto batch = line.batch_time()) sink_.on_time(time_, batch->clock);
-        if (!line.complete) sink_.on_time(time_, std::nullopt);
-        line.tell(sink_);
+        if (const auto batch = line.batch_time()) sink_->on_time(time_, batch->clock);
+        if (!line.complete) sink_->on_time(time_, std::nullopt);
+        line.tell(*sink_);
         return true;
     }
 
@@ -128,15 +168,20 @@ private:
 
     const std::string& directory_;
     const ArchiveSpan& span_;
-    ArchiveSink& sink_;
-    WallTime time_;  // of the last line that was reported
+    ArchiveSink* const sink_;  // It is null if only revisions_of() is called.
+    WallTime time_;            // of the last line that was reported
 };
 
 }  // namespace
 
+std::set<LogIndex> revisions_of_moments(const std::string& directory, const ArchiveSpan& span,
+                                        const std::vector<WallTime>& moments) {
+    return ArchiveReader(directory, span, nullptr).revisions_of(moments);
+}
+
 Result<ArchiveEnd> read_archive(const std::string& directory, const ArchiveSpan& span,
                                 ArchiveSink& sink) {
-    ArchiveReader reader(directory, span, sink);
+    ArchiveReader reader(directory, span, &sink);
     return span.until ? reader.up_to_moment() : reader.up_to_revision();
 }
 

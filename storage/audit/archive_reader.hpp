@@ -5,6 +5,9 @@
 // know: the files, what the changes are applied to.
 #pragma once
 
+#include <set>
+#include <vector>
+
 #include "storage/audit/changes.hpp"
 
 namespace raftbus {
@@ -33,6 +36,11 @@ struct ArchiveEnd {
     // Only an orderly stop of the node, and no later entry, shows that `until` is reached.
     bool by_stop = false;
 };
+
+// Returns the revisions that one of these moments can stand for, with changes between any two of
+// them. A moment has several such revisions if the node's clock was corrected around that time.
+std::set<LogIndex> revisions_of_moments(const std::string& directory, const ArchiveSpan& span,
+                                        const std::vector<WallTime>& moments);
 
 // Reports the changes in the span, in order. An error if the archive lacks any of them, or cannot
 // show that it has them all.

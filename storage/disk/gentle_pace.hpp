@@ -23,18 +23,19 @@ public:
     static constexpr std::size_t kChunk = 256 << 10;
     static_assert(kChunk % kDiskBlockBytes == 0, "no block is written twice");
 
-    // From any thread: no more pauses, the file is being waited for.
+    // From any thread: no more syncs or pauses, the file is being waited for.
     void hurry() { hurry_.store(true, std::memory_order_relaxed); }
     void begin() { hurry_.store(false, std::memory_order_relaxed); }
-    // Writes and syncs, then pauses for twice that time. Returns 0, or the error.
+    // Writes and syncs, then pauses for twice that time. Returns 0, or the error. After hurry(),
+    // the caller must sync the file.
     int write(int fd, std::uint64_t offset, std::string_view chunk) {
         using Clock = std::chrono::steady_clock;
         const auto start = Clock::now();
         if (const int error = posix::write_all(fd, offset, {posix::to_iovec(chunk)})) return error;
+        if (hurry_.load(std::memory_order_relaxed)) return 0;
         if (::fdatasync(fd) != 0) return errno;
-        if (!hurry_.load(std::memory_order_relaxed))
-            std::this_thread::sleep_for(
-                std::min<Clock::duration>(2 * (Clock::now() - start), kRestMax));
+        std::this_thread::sleep_for(
+            std::min<Clock::duration>(2 * (Clock::now() - start), kRestMax));
         return 0;
     }
 

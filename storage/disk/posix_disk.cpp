@@ -220,7 +220,9 @@ public:
         if (spare_.valid() || spare_bytes_ || recycled() > 0 || !reserve_.hold()) return;
         spare_pace_.begin();
         spare_wanted_ = bytes;
-        spare_ = std::async(std::launch::async, [=, this]() -> std::optional<std::uint64_t> {
+        // If the system refuses another thread, the file is filled when it is needed.
+        constexpr std::launch kLaunch = std::launch::async | std::launch::deferred;
+        spare_ = std::async(kLaunch, [=, this]() -> std::optional<std::uint64_t> {
             if (!make_zeroed(kSpareName, bytes, blocks, &spare_pace_)) return std::nullopt;
             return bytes;
         });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "storage/disk/run_sorter.hpp"
 
+#include <endian.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -71,7 +72,7 @@ private:
                                           buffer_.size() - filled, static_cast<off_t>(next_));
             if (count < 0 && errno == EINTR) continue;
             if (count <= 0)
-                posix::fail("cannot read a temporary file in", sorter_.directory_,
+                posix::fail("cannot read a temporary file in", sorter_.space_.directory,
                             count < 0 ? errno : EIO);
             filled += count;
             next_ += count;
@@ -91,52 +92,63 @@ void RunSorter::add(std::string_view key, std::string_view value) {
     CHECK(key.size() <= UINT32_MAX && value.size() <= UINT32_MAX, "sizes have 32 bits");
     const SortedSizes sizes{static_cast<std::uint32_t>(key.size()),
                             static_cast<std::uint32_t>(value.size())};
-    if (entries_.size() + sizes.all() + offsets_.size() * sizeof(std::size_t) > memory_bytes_)
-        write_run();
-    if (offsets_.empty()) entries_.reserve(memory_bytes_);
-    offsets_.push_back(entries_.size());
+    if (entries_.size() + sizes.all() + slots_.size() * sizeof(Slot) > memory_bytes_) write_run();
+    if (slots_.empty()) entries_.reserve(memory_bytes_);
+    std::uint64_t head = 0;
+    key.copy(reinterpret_cast<char*>(&head), sizeof head);
+    slots_.push_back({be64toh(head), entries_.size()});
     entries_.append(reinterpret_cast<const char*>(&sizes), sizeof sizes).append(key).append(value);
 }
 
-// Leaves the offset of each key's kept entry.
+std::size_t RunSorter::memory_bytes() const {
+    if (run_ends_.empty()) return entries_.size() + slots_.size() * sizeof(Slot);
+    return std::min(memory_bytes_, run_ends_.size() * kSortPieceBytesMax);
+}
+
+// Leaves the slot of each key's kept entry.
 void RunSorter::sort_entries() {
-    const auto key_at = [this](std::size_t offset) { return sorted_key_at(&entries_[offset]); };
-    std::sort(offsets_.begin(), offsets_.end(), [&](std::size_t left, std::size_t right) {
-        const int order = key_at(left).compare(key_at(right));
-        return order != 0 ? order < 0 : keep_ == Keep::last ? left > right : left < right;
-    });
-    const auto same_key = [&](std::size_t left, std::size_t right) {
-        return key_at(left) == key_at(right);
+    const auto key_of = [this](const Slot& slot) { return sorted_key_at(&entries_[slot.offset]); };
+    const auto precedes = [&](const Slot& left, const Slot& right) {
+        if (left.head != right.head) return left.head < right.head;
+        if (const int order = key_of(left).compare(key_of(right)); order != 0) return order < 0;
+        return keep_ == Keep::last ? left.offset > right.offset : left.offset < right.offset;
     };
-    offsets_.erase(std::unique(offsets_.begin(), offsets_.end(), same_key), offsets_.end());
+    if (!std::is_sorted(slots_.begin(), slots_.end(), precedes))
+        std::sort(slots_.begin(), slots_.end(), precedes);
+    const auto same_key = [&](const Slot& left, const Slot& right) {
+        return left.head == right.head && key_of(left) == key_of(right);
+    };
+    slots_.erase(std::unique(slots_.begin(), slots_.end(), same_key), slots_.end());
 }
 
 void RunSorter::write_run() {
-    if (offsets_.empty()) return;
+    if (slots_.empty()) return;
     sort_entries();
     std::uint64_t end = bytes();
     std::string piece;
-    for (const std::size_t offset : offsets_) {
-        piece.append(entries_, offset, SortedSizes::at(&entries_[offset]).all());
-        if (piece.size() < kSortPieceBytesMax && offset != offsets_.back()) continue;
+    for (const Slot& slot : slots_) {
+        piece.append(entries_, slot.offset, SortedSizes::at(&entries_[slot.offset]).all());
+        if (piece.size() < kSortPieceBytesMax && &slot != &slots_.back()) continue;
         write(piece, end);
         end += piece.size();
         piece.clear();
     }
     run_ends_.push_back(end);
     entries_.clear();
-    offsets_.clear();
+    slots_.clear();
 }
 
 void RunSorter::write(std::string_view bytes, std::uint64_t offset) {
+    if (!space_.has_room(bytes.size()))
+        posix::fail("cannot write a temporary file in", space_.directory, ENOSPC);
     if (!file_) {
-        std::string path = directory_ + "/raftbus-sort-XXXXXX";
+        std::string path = space_.directory + "/raftbus-sort-XXXXXX";
         file_ = posix::Fd(::mkostemp(path.data(), O_CLOEXEC));
-        if (!file_) posix::fail("cannot create a temporary file in", directory_, errno);
+        if (!file_) posix::fail("cannot create a temporary file in", space_.directory, errno);
         ::unlink(path.c_str());
     }
     if (const int error = posix::write_all(file_.get(), offset, {posix::to_iovec(bytes)}))
-        posix::fail("cannot write a temporary file in", directory_, error);
+        posix::fail("cannot write a temporary file in", space_.directory, error);
 }
 
 RunSorter::Cursor::Cursor(RunSorter& sorter) : sorter_(sorter) {
@@ -145,7 +157,7 @@ RunSorter::Cursor::Cursor(RunSorter& sorter) : sorter_(sorter) {
     } else {
         sorter.write_run();
         sorter.entries_.shrink_to_fit();
-        sorter.offsets_.shrink_to_fit();
+        sorter.slots_.shrink_to_fit();
     }
     for (std::uint64_t start = 0; const std::uint64_t end : sorter.run_ends_) {
         const std::size_t piece_bytes = std::clamp(sorter.memory_bytes_ / sorter.run_ends_.size(),
@@ -193,8 +205,12 @@ bool RunSorter::Cursor::comes_later(const RunReader* left, const RunReader* righ
 }
 
 void RunSorter::Cursor::find_entry() {
-    if (position_ < sorter_.offsets_.size())
-        entry_ = &sorter_.entries_[sorter_.offsets_[position_]];
+    // The entries lie in the order of add(), so each one would miss the CPU's cache.
+    constexpr std::size_t kSlotsAhead = 8;
+    if (position_ + kSlotsAhead < sorter_.slots_.size())
+        __builtin_prefetch(&sorter_.entries_[sorter_.slots_[position_ + kSlotsAhead].offset]);
+    if (position_ < sorter_.slots_.size())
+        entry_ = &sorter_.entries_[sorter_.slots_[position_].offset];
     else
         entry_ = heap_.empty() ? nullptr : heap_.front()->entry();
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/os/posix_calls.hpp"
+#include "storage/disk/sort_space.hpp"
 
 namespace raftbus {
 
@@ -42,7 +43,7 @@ public:
         void find_entry();
 
         const RunSorter& sorter_;
-        std::size_t position_ = 0;  // The place in offsets_, if no run was written.
+        std::size_t position_ = 0;  // The place in slots_, if no run was written.
         std::vector<std::unique_ptr<RunReader>> runs_;
         std::vector<RunReader*> heap_;  // The runs that have not ended. The first has `entry_`.
         std::string passed_;            // The key that next() is leaving.
@@ -52,23 +53,34 @@ public:
 
     // The sorter holds about `memory_bytes`, and a cursor also one entry of each run.
     RunSorter(std::string directory, std::size_t memory_bytes, Keep keep = Keep::last)
-        : directory_(std::move(directory)), memory_bytes_(memory_bytes), keep_(keep) {}
+        : RunSorter(SortSpace{std::move(directory), [](std::uint64_t) { return true; }},
+                    memory_bytes, keep) {}
+    RunSorter(SortSpace space, std::size_t memory_bytes, Keep keep = Keep::last)
+        : space_(std::move(space)), memory_bytes_(memory_bytes), keep_(keep) {}
 
     void add(std::string_view key, std::string_view value);
     // Returns the bytes of all runs.
     std::uint64_t bytes() const { return run_ends_.empty() ? 0 : run_ends_.back(); }
+    // Returns the memory that the sorter and one cursor take, once nothing more is added.
+    std::size_t memory_bytes() const;
 
 private:
+    // An entry in memory. Most comparisons need only its head, and so miss no cache.
+    struct Slot {
+        std::uint64_t head = 0;  // The first bytes of the key, big-endian and padded with zeros.
+        std::size_t offset = 0;  // The start of the entry.
+    };
+
     void sort_entries();
     void write_run();
     void write(std::string_view bytes, std::uint64_t offset);
 
-    const std::string directory_;
+    const SortSpace space_;
     const std::size_t memory_bytes_;
     const Keep keep_;
-    std::string entries_;               // The entries of the next run, in the order of add().
-    std::vector<std::size_t> offsets_;  // The start of each of those entries.
-    posix::Fd file_;                    // It is opened for the first run.
+    std::string entries_;      // The entries of the next run, in the order of add().
+    std::vector<Slot> slots_;  // Each of those entries has one.
+    posix::Fd file_;           // It is opened for the first run.
     std::vector<std::uint64_t> run_ends_;
 };
 

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
+#include "storage/disk/sort_space.hpp"
 #include "storage/kv/history/segment_store.hpp"
 #include "storage/kv/lookups/key_set.hpp"
 #include "storage/kv/progress.hpp"
@@ -17,10 +18,12 @@
 
 namespace raftbus {
 
+class FrozenView;
 class KvState;
 class KvTable;
 class ValueFiles;
 struct KvLayersOptions;
+struct ViewSource;
 
 // What the files of the durable layer ask of the node.
 struct BaseDemands {
@@ -62,6 +65,16 @@ public:
     // Calls `use` for each note whose name begins with `space`.
     using UseNote = UseStoredNote;
     virtual void each_note(char space, const UseNote& use) = 0;
+    // Calls `use` for the notes from `first` to before `end`, in order, until it returns false. All
+    // of them are in the space of `first`. The default suits a base that is in memory.
+    using VisitNote = std::function<bool(std::string_view name, std::string_view content)>;
+    virtual void each_note_between(std::string_view first, std::string_view end,
+                                   const VisitNote& use) {
+        bool wanted = true;
+        each_note(first.front(), [&](std::string_view name, std::string_view content) {
+            if (wanted && first <= name && name < end) wanted = use(name, content);
+        });
+    }
 
     // Writes the table's keys, erased ranges and notes and the progress in one atomic step: a crash
     // leaves all of it or nothing. Durable when it returns. May run on another thread while other
@@ -72,9 +85,21 @@ public:
     // May read from the disk, and may run wherever write() may.
     virtual BaseDemands demands() { return {}; }
 
-    // See KvSnapshots. `attachments` may be null.
+    // Sets aside what was written last, which is quick, and may run wherever write() may. The
+    // result is empty if the disk is full. Otherwise any thread may call it once, at any time, and
+    // gets a base of its own that may only be read.
+    using OpenCheckpoint = std::function<std::shared_ptr<KvBase>()>;
+    virtual OpenCheckpoint checkpoint() = 0;
+    // Turns such a base into a snapshot, after which it is unusable. Returns null if the disk is
+    // full. `attachments` may be null.
     virtual std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
                                                const SnapshotOptions& options) = 0;
+    // Turns such a base into a frozen view instead. The source's checkpoint is this base.
+    virtual std::shared_ptr<FrozenView> frozen_view(ViewSource source);
+    // Returns the place where such a view may sort. By default, a sort must fit into memory.
+    virtual SortSpace sort_space() {
+        return {"memory", [](std::uint64_t) { return false; }};
+    }
     virtual std::unique_ptr<IncomingSnapshot> receive() = 0;
     // The error says why what was received is not a sound state up to `last`, or not the one with
     // that digest. If it refers to large values, `adopt` sees it before it takes this one's place.

@@ -50,6 +50,9 @@ public:
     void end_skip_tombstones() override {}
     std::uint64_t unflushed_bytes() const override { return state_->unflushed_bytes(); }
     bool wants_flush() const override { return state_->wants_flush(); }
+    void lower_flush_limits(std::uint64_t per_mille) override {
+        state_->lower_flush_limits(per_mille);
+    }
     bool flush_frees_space() const override { return state_->flush_frees_space(); }
     bool merges_behind() const override { return state_->merges_behind(); }
     std::function<void()> begin_flush_some(Work&) override { return state_->begin_flush(); }
@@ -58,10 +61,13 @@ public:
     std::function<void()> leftovers() override { return state_->leftovers(); }
     std::function<void()> begin_recount() override { return state_->begin_recount(); }
     void end_recount() override { state_->end_recount(); }
-    std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
-        const SnapshotOptions& options) override {
+    std::function<SnapshotJob()> begin_snapshot(const SnapshotOptions& options) override {
         return state_->begin_snapshot(options);
     }
+    std::function<ViewJob()> begin_view(const ViewOptions& options) override {
+        return state_->begin_view(options);
+    }
+    std::uint64_t sort_bytes() const override { return state_->sort_bytes(); }
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override {
         return state_->receive_snapshot();
     }

@@ -42,6 +42,7 @@ public:
     std::string_view value() const override { return record().value(); }
     std::uint64_t revision() const override { return record().revision; }
     KeyOrigin origin() const override { return record().origin(); }
+    WallTime expires_at() const override { return record().expires_at(); }
 
 private:
     // The entries lie in the order of their writes, so a scan would miss the CPU's cache at each.
@@ -80,6 +81,7 @@ public:
     std::string_view value() const override { return inner_->value(); }
     std::uint64_t revision() const override { return inner_->revision(); }
     KeyOrigin origin() const override { return inner_->origin(); }
+    WallTime expires_at() const override { return inner_->expires_at(); }
 
 private:
     const std::unique_ptr<KvCursor> inner_;

@@ -8,6 +8,7 @@
 #include "storage/disk/disk.hpp"
 #include "storage/kv/apply/long_deletion.hpp"
 #include "storage/kv/history/node_segments.hpp"
+#include "storage/kv/view/view_source.hpp"
 #include "storage/values/transfer.hpp"
 
 namespace raftbus {
@@ -215,8 +216,19 @@ bool KvLayers::wants_flush() const {
     if (parts_.keyring.changed() > flushed_.index) return true;
     if (counter_.wants_flush()) return true;
     const std::uint64_t replay = parts_.progress.applied.index.distance_from(flushed_.index);
-    return values_.wants_flush() || unflushed_bytes() >= options_.flush_bytes ||
-           replay_bytes_ >= options_.replay_bytes || replay >= options_.replay_entries;
+    return values_.wants_flush() || unflushed_bytes() >= flush_limits_.bytes ||
+           replay_bytes_ >= flush_limits_.replay_bytes || replay >= flush_limits_.replay_entries;
+}
+
+void KvLayers::lower_flush_limits(std::uint64_t per_mille) {
+    CHECK(per_mille < 1'000, "a limit stays above 0");
+    constexpr std::uint64_t kSmallBytes = 4 << 20, kSmallEntries = 10'000;
+    const auto lowered = [&](std::uint64_t limit, std::uint64_t small) {
+        return limit <= small ? limit : limit - limit / 1'000 * per_mille;
+    };
+    flush_limits_ = {.bytes = lowered(options_.flush_bytes, kSmallBytes),
+                     .replay_bytes = lowered(options_.replay_bytes, kSmallBytes),
+                     .replay_entries = lowered(options_.replay_entries, kSmallEntries)};
 }
 
 bool KvLayers::flush_frees_space() const {
@@ -296,12 +308,31 @@ std::function<void()> KvLayers::leftovers() {
     return [all = std::exchange(retired_, {})]() mutable { all.clear(); };
 }
 
-std::function<std::shared_ptr<Snapshot>()> KvLayers::begin_snapshot(
-    const SnapshotOptions& options) {
-    return [base = base_, files = values_.files(), bytes = options_.values.file_bytes, options] {
-        SnapshotOptions used = options;
-        used.with_history = options.with_history && has_history(*base);
-        return base->snapshot(attach_values(*base, files, bytes, used.with_history), used);
+std::function<SnapshotJob()> KvLayers::begin_snapshot(const SnapshotOptions& options) {
+    return [base = base_, files = values_.files(), bytes = options_.values.file_bytes,
+            options]() -> SnapshotJob {
+        const KvBase::OpenCheckpoint open = base->checkpoint();
+        if (!open) return {};
+        // Later flushes may give up any file before the checkpoint's references have been read.
+        FilePins pins = files ? files->pin_all() : FilePins();
+        return [open, files, bytes, used = options, pins = std::move(pins)]() mutable {
+            const std::shared_ptr<KvBase> copy = open();
+            used.with_history = used.with_history && has_history(*copy);
+            auto attachments = attach_values(*copy, files, bytes, used.with_history);
+            pins.clear();
+            return copy->snapshot(std::move(attachments), used);
+        };
+    };
+}
+
+std::function<ViewJob()> KvLayers::begin_view(const ViewOptions& options) {
+    return [base = base_, files = values_.files(), options]() -> ViewJob {
+        const KvBase::OpenCheckpoint open = base->checkpoint();
+        if (!open) return {};
+        return [open, files, options, pins = files ? files->pin_all() : FilePins()] {
+            const std::shared_ptr<KvBase> copy = open();
+            return copy->frozen_view({copy, files, pins, options});
+        };
     };
 }
 

@@ -73,6 +73,7 @@ public:
 
     std::uint64_t unflushed_bytes() const override;
     bool wants_flush() const override;
+    void lower_flush_limits(std::uint64_t per_mille) override;
     bool flush_frees_space() const override;
     bool merges_behind() const override { return demands_.merges_behind; }
     // The job keeps the base and the frozen table alive, not this object.
@@ -82,8 +83,9 @@ public:
     std::function<void()> begin_recount() override { return counter_.begin_job(); }
     void end_recount() override { counter_.end_job(table_, frozen_table()); }
 
-    std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
-        const SnapshotOptions& options) override;
+    std::function<SnapshotJob()> begin_snapshot(const SnapshotOptions& options) override;
+    std::function<ViewJob()> begin_view(const ViewOptions& options) override;
+    std::uint64_t sort_bytes() const override { return options_.sort_bytes; }
     std::unique_ptr<IncomingSnapshot> receive_snapshot() override { return base_->receive(); }
     InstallJob begin_install(std::unique_ptr<IncomingSnapshot> snapshot, EntryId last,
                              std::optional<std::uint64_t> digest = {}) override;
@@ -137,8 +139,13 @@ private:
         bool written = false;          // The job sets this flag if the disk had enough space.
         BaseDemands demands;           // The job sets them after it has written the table.
     };
+    // A flush is wanted as soon as one of these is reached. None exceeds its option.
+    struct FlushLimits {
+        std::uint64_t bytes, replay_bytes, replay_entries;
+    };
 
     const KvLayersOptions options_;
+    FlushLimits flush_limits_{options_.flush_bytes, options_.replay_bytes, options_.replay_entries};
     const std::shared_ptr<KvBase> base_;
     KeyLookups lookups_{base_};
     RecordCache records_;

@@ -34,6 +34,7 @@ struct KvLayersOptions {
     // The caches of records and of large values share what the parts in memory and the base's
     // filters leave of these bytes.
     std::uint64_t record_cache_bytes = 0;
+    std::uint64_t sort_bytes = 48 << 20;  // All frozen views together sort in this much memory.
     // The user's machine, which must outlive the state and its jobs; null if the program has none.
     const MachineType* machine = nullptr;
 };

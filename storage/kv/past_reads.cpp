@@ -248,7 +248,8 @@ private:
                 .revision = image.revision,
                 .origin = image.origin,
                 .lease = image.lease,
-                .value_bytes = query_.scan.with_size ? image.value_bytes : 0};
+                .value_bytes = query_.scan.with_size ? image.value_bytes : 0,
+                .expires_at = query_.scan.with_size ? image.expires_at : WallTime()};
     }
 
     bool add(Item item) {

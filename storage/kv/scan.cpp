@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "storage/kv/value_checksum.hpp"
 #include "storage/values/index.hpp"
 
 namespace raftbus {
@@ -14,22 +15,27 @@ constexpr std::size_t kOwnMemoryFromBytes = 8 << 10;
 }  // namespace
 
 bool ScanCollector::add(std::string_view key, std::string_view value, std::uint64_t revision,
-                        std::uint64_t unread, KeyOrigin origin) {
+                        const ValueRef* large, KeyOrigin origin, WallTime expires_at) {
     const bool counts = !query_.keys_only || query_.count_values;
-    const std::uint64_t value_bytes = value.size() + unread;
+    const std::uint64_t value_bytes = large ? large->size : value.size();
     const std::uint64_t bytes = key.size() + (counts ? value_bytes : 0);
-    if (query_.keys_only) value = {};
     const bool fits = answer_.bytes_read + bytes <= query_.bytes_max;
     if (size() >= query_.limit || (!fits && !empty())) {
         answer_.more = true;
         return false;
     }
     answer_.bytes_read += bytes;
+    std::string checksum;
+    if (query_.with_crc)
+        checksum =
+            (large ? ValueChecksum{large->size, large->crc} : ValueChecksum::of(value)).encode();
+    if (query_.keys_only) value = checksum;
     answer_.items.push_back({.key = keep(key),
                              .value = keep(value),
                              .revision = revision,
                              .origin = query_.with_version ? origin : KeyOrigin(),
-                             .value_bytes = query_.with_size ? value_bytes : 0});
+                             .value_bytes = query_.with_size ? value_bytes : 0,
+                             .expires_at = query_.with_size ? expires_at : WallTime()});
     return true;
 }
 
@@ -112,6 +118,7 @@ private:
         std::string key;
         std::uint64_t revision = 0;
         KeyOrigin origin;
+        WallTime expires_at;
     };
 
     KvCursor* find_newest() const {
@@ -135,15 +142,18 @@ private:
         end_run_at(key_);
         const std::string_view value = newest.value();
         const KeyOrigin origin = query_.with_version ? newest.origin() : KeyOrigin();
+        const WallTime expires_at = query_.with_size ? newest.expires_at() : WallTime();
         if (value.empty() && bounds_.large && bounds_.large->size() > 0) {
             Deferred& deferred = deferred_[deferred_count_++];
             deferred.key = key_;
             deferred.revision = newest.revision();
             deferred.origin = origin;
+            deferred.expires_at = expires_at;
             const bool due = deferred_count_ == deferred_.size() || !work_.left() ||
                              collector_.size() + deferred_count_ > query_.limit;
             if (due && !take_deferred()) return;
-        } else if (!take_deferred() || !take(key_, value, newest.revision(), 0, origin)) {
+        } else if (!take_deferred() ||
+                   !take(key_, value, newest.revision(), nullptr, origin, expires_at)) {
             return;
         }
         run_from_.assign(key_);
@@ -163,22 +173,23 @@ private:
         for (std::size_t i = 0; i < deferred.size(); ++i) refs[i] = bounds_.large->find(keys[i]);
         for (std::size_t i = 0; i < deferred.size(); ++i) {
             const ValueRef* const large = refs[i];
-            if (large ? !take(keys[i], {}, large->revision, large->size, large->origin)
-                      : !take(keys[i], {}, deferred[i].revision, 0, deferred[i].origin))
+            if (large ? !take(keys[i], {}, large->revision, large, large->origin, large->expires_at)
+                      : !take(keys[i], {}, deferred[i].revision, nullptr, deferred[i].origin,
+                              deferred[i].expires_at))
                 return false;
         }
         return true;
     }
 
     bool take(std::string_view key, std::string_view value, std::uint64_t revision,
-              std::uint64_t unread, KeyOrigin origin) {
+              const ValueRef* large, KeyOrigin origin, WallTime expires_at) {
         if (!work_.left() && !collector_.empty())
             stop_ = Stop::out_of_work;
-        else if (!collector_.add(key, value, revision, unread, origin))
+        else if (!collector_.add(key, value, revision, large, origin, expires_at))
             stop_ = Stop::full;
         else
             work_.spend(Work::kItem + (key.size() + value.size()) / Work::kBytes +
-                        (query_.keys_only ? 0 : unread / Work::kBytes));
+                        (query_.keys_only || !large ? 0 : large->size / Work::kBytes));
         return stop_ == Stop::none;
     }
 

@@ -20,6 +20,7 @@
 namespace raftbus {
 
 class ValueIndex;
+struct ValueRef;
 
 // A query with at least this limit is a bulk scan, which does not put its blocks into a cache.
 inline constexpr std::uint64_t kBulkScanKeys = 16'384;
@@ -51,6 +52,7 @@ public:
     virtual std::string_view value() const = 0;
     virtual std::uint64_t revision() const = 0;
     virtual KeyOrigin origin() const = 0;
+    virtual WallTime expires_at() const = 0;  // 0: never
 };
 
 // Assembles the answer to one query. Its items share a few blocks of memory, so that no byte is
@@ -61,9 +63,9 @@ public:
     explicit ScanCollector(const ScanQuery& query) : query_(query) {}
 
     // Takes the next item in order. False: the answer is full; the item was not taken, and there is
-    // more. `unread`: bytes of a large value that the caller puts in later.
+    // more. `large`: the reference to a large value that the caller puts in later.
     bool add(std::string_view key, std::string_view value, std::uint64_t revision,
-             std::uint64_t unread = 0, KeyOrigin origin = {});
+             const ValueRef* large = nullptr, KeyOrigin origin = {}, WallTime expires_at = {});
     bool empty() const { return answer_.items.empty(); }
     std::size_t size() const { return answer_.items.size(); }
     // The answer ends here although there is more.

@@ -71,4 +71,9 @@ std::function<void()> KvState::begin_flush() {
     return begin_flush_some(unlimited);
 }
 
+std::shared_ptr<Snapshot> KvState::make_snapshot(const SnapshotOptions& options) {
+    const SnapshotJob complete = begin_snapshot(options)();
+    return complete ? complete() : nullptr;
+}
+
 }  // namespace raftbus

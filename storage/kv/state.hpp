@@ -23,6 +23,7 @@
 #include "storage/commands/changes.hpp"
 #include "storage/kv/progress.hpp"
 #include "storage/kv/snapshot.hpp"
+#include "storage/kv/view/frozen_view.hpp"
 #include "storage/kv/work.hpp"
 
 namespace raftbus {
@@ -135,6 +136,9 @@ public:
     virtual std::uint64_t unflushed_bytes() const = 0;
     // Returns true if a flush is worthwhile and none is running.
     virtual bool wants_flush() const = 0;
+    // Lowers the limits of wants_flush() by these thousandths of their options, until the next
+    // call. A limit whose flushes are too small to cause a pause is not lowered.
+    virtual void lower_flush_limits(std::uint64_t per_mille) = 0;
     // Returns true if a flush would let the base free a considerable part of its space.
     virtual bool flush_frees_space() const = 0;
     // Returns true if flushes have come faster than the base could merge them, as of the last one.
@@ -151,19 +155,29 @@ public:
     // if nothing is left. The job takes tens of milliseconds and may run at any time.
     virtual std::function<void()> leftovers() = 0;
     // Returns a short job that reads flushed keys to make keys() accurate again, or an empty
-    // function. Other work may proceed meanwhile, but all jobs must run and end in one order.
+    // function. Anything except an installation may proceed meanwhile.
     virtual std::function<void()> begin_recount() = 0;
     // Call it after the job has returned.
     virtual void end_recount() = 0;
 };
 
-// Makes and installs snapshots. The jobs must not overlap with each other or with that of a flush.
+// Completes a snapshot, which may take any time. Anything may proceed meanwhile. The result is null
+// if the disk is full.
+using SnapshotJob = std::function<std::shared_ptr<Snapshot>()>;
+// Opens a frozen view. Anything may proceed meanwhile.
+using ViewJob = std::function<std::shared_ptr<FrozenView>()>;
+
+// Makes snapshots and views, and installs snapshots. The jobs that the begin_ methods return must
+// not overlap with each other or with that of a flush.
 class KvSnapshots : public virtual KvView {
 public:
-    // Returns a job that makes a snapshot of the last flush; its result is null if the disk is
-    // full. Reads and batches may proceed while the job runs.
-    virtual std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
-        const SnapshotOptions& options) = 0;
+    // Returns a short job that sets the last flush aside. Reads and batches may proceed while that
+    // job runs. Its result completes the snapshot, and is empty if the disk is full.
+    virtual std::function<SnapshotJob()> begin_snapshot(const SnapshotOptions& options) = 0;
+    // Returns such a job for a frozen view.
+    virtual std::function<ViewJob()> begin_view(const ViewOptions& options) = 0;
+    // Returns the memory that all views together may take for sorting.
+    virtual std::uint64_t sort_bytes() const = 0;
     // Returns the place to which the bytes of another node's snapshot are appended.
     virtual std::unique_ptr<IncomingSnapshot> receive_snapshot() = 0;
     // Returns a job that verifies the whole snapshot, and then replaces this state atomically and
@@ -178,7 +192,7 @@ public:
     virtual bool installed() const = 0;
 };
 
-// The whole state, for its owner. The four methods are for callers that may block: each finishes
+// The whole state, for its owner. The five methods are for callers that may block: each finishes
 // its operation in the calling thread, without a limit on the work.
 class KvState : public KvReading,
                 public KvApplying,
@@ -190,6 +204,7 @@ public:
     std::optional<Item> get(std::string_view key);
     ScanAnswer scan(const ScanQuery& query);
     std::function<void()> begin_flush();
+    std::shared_ptr<Snapshot> make_snapshot(const SnapshotOptions& options = {});
 };
 
 }  // namespace raftbus

@@ -79,6 +79,9 @@ struct OldRules {
     bool no_last_change = of_version < 14;
     // The backend quota and its alarms are marks in a quota on all keys (flag_quota.hpp).
     bool quota_marks = of_version < 14;
+
+    // A SET with keep_ttl creates an absent key, instead of failing.
+    bool keep_ttl_creates = of_version < 15;
 };
 
 }  // namespace raftbus

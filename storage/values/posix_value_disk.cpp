@@ -2,8 +2,11 @@
 // posix_value_disk: value files in a directory of a POSIX file system. Besides the files that
 // stay open, a thread has one file open at a time.
 #include <fcntl.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -21,6 +24,8 @@ namespace {
 
 // Values that are this close are requested from the disk together.
 constexpr std::uint32_t kNeighbours = 16 << 10;
+// Values that are this close are read in one call, which is cheaper than two despite the gap.
+constexpr std::uint32_t kGapBytesMax = 4 << 10;
 // Of a longer range, the kernel may read ahead only a part.
 constexpr std::uint64_t kAdvisedAtOnce = 128 << 10;
 
@@ -77,11 +82,11 @@ public:
     void read(std::span<ValueRead> reads) override {
         if (reads.size() > 1)
             each_file(reads, [](int fd, std::span<ValueRead> of_file) {
-                while (!of_file.empty() && read_cached(fd, of_file.front()))
-                    of_file = of_file.subspan(1);
-                request(fd, of_file);
+                request(fd, read_in_runs(fd, of_file, RWF_NOWAIT));
             });
         each_file(reads, [](int fd, std::span<ValueRead> of_file) {
+            if (of_file.size() > 1) of_file = read_in_runs(fd, of_file, 0);
+            // An unreadable block may be in a gap, or in only one value of a run.
             for (ValueRead& one : of_file) complete(fd, one);
         });
     }
@@ -183,12 +188,44 @@ private:
         }
     }
 
-    // Returns false unless the whole value was in the page cache.
-    static bool read_cached(int fd, ValueRead& read) {
-        const iovec whole{read.into, read.ref.size};
-        const ssize_t got = ::preadv2(fd, &whole, 1, off_t{read.ref.place.offset}, RWF_NOWAIT);
-        if (got > 0) read.got = static_cast<std::uint32_t>(got);
-        return read.got == read.ref.size;
+    // Reads until a value comes out short, and returns the reads from that one on.
+    static std::span<ValueRead> read_in_runs(int fd, std::span<ValueRead> reads, int flags) {
+        const auto is_short = [](const ValueRead& read) { return read.got < read.ref.size; };
+        auto next = std::ranges::find_if(reads, is_short);
+        while (next != reads.end()) {
+            const std::span<ValueRead> run = read_run(fd, {next, reads.end()}, flags);
+            next = std::ranges::find_if(next, reads.end(), is_short);
+            if (std::ranges::any_of(run, is_short)) break;
+        }
+        return {next, reads.end()};
+    }
+
+    // Continues the first read and those of its neighbours with one system call, and returns them.
+    static std::span<ValueRead> read_run(int fd, std::span<ValueRead> reads, int flags) {
+        constexpr std::size_t kRunMax = 128;
+        const auto unread_at = [](const ValueRead& read) {
+            return std::uint64_t{read.ref.place.offset} + read.got;
+        };
+        std::array<char, kGapBytesMax> discarded;
+        std::array<iovec, 2 * kRunMax> parts;
+        std::size_t values = 0, part_count = 0;
+        const std::uint64_t begin = unread_at(reads.front());
+        for (std::uint64_t end = begin; values < std::min(reads.size(), kRunMax); ++values) {
+            const ValueRead& read = reads[values];
+            if (unread_at(read) < end || unread_at(read) > end + kGapBytesMax) break;
+            if (unread_at(read) > end)
+                parts[part_count++] = {discarded.data(), unread_at(read) - end};
+            parts[part_count++] = {read.into + read.got, read.ref.size - read.got};
+            end = std::uint64_t{read.ref.place.offset} + read.ref.size;
+        }
+        const ssize_t got = ::preadv2(fd, parts.data(), static_cast<int>(part_count),
+                                      static_cast<off_t>(begin), flags);
+        const std::uint64_t reached = begin + static_cast<std::uint64_t>(std::max<ssize_t>(got, 0));
+        for (ValueRead& read : reads.first(values))
+            if (reached > unread_at(read))
+                read.got = static_cast<std::uint32_t>(
+                    std::min<std::uint64_t>(read.ref.size, reached - read.ref.place.offset));
+        return reads.first(values);
     }
 
     static void complete(int fd, ValueRead& read) {

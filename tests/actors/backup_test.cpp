@@ -64,7 +64,7 @@ protected:
             other.apply(batch_of(LogIndex(i), Term(1), {set("other", "v")}), nullptr);
         other.begin_flush()();
         other.end_flush();
-        const auto snapshot = other.begin_snapshot({})();
+        const auto snapshot = other.make_snapshot();
         const std::string bytes = snapshot->read(0, snapshot->size());
         const SnapshotName name{snapshot->last(), 3, snapshot->size()};
         give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});

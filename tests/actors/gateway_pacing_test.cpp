@@ -79,6 +79,18 @@ TEST(Scans, GetNoTurnAfterTheirDeadline) {
     EXPECT_EQ(node.count<ReadState>(), 0U);
 }
 
+TEST(Scans, WithALongTimeoutOutlastThoseWithAShortOne) {
+    GatewayScene node;
+    node.ask_all(std::vector(400, count("hasty/", 200)));
+    node.ask_all({count("patient/")}, "other");
+    const std::vector<ReadState> groups = node.context.take<ReadState>();
+    node.pass(1s);
+    EXPECT_EQ(node.take_replies().size(), 400U);
+    give_a_turn(node, groups.at(0));
+    EXPECT_EQ(std::get<RangeQuery>(node.sent<ReadState>().queries.at(0)).scan.start.view(),
+              "patient/");
+}
+
 TEST(Scans, OfOneClientDelayOtherReadsByAFewTurns) {
     GatewayScene node;
     for (int i = 0; i < 400; ++i) node.ask(count("many/"));

@@ -432,5 +432,18 @@ TEST(GatewayPieces, AHugeBodyGoesFirstAndOtherProposalsPassIt) {
     EXPECT_TRUE(scene.sent<Propose>().body.empty());
 }
 
+TEST(GatewayPieces, AreNotRepeatedWhileASlowLinkCarriesThem) {
+    GatewayScene scene({.pieces = {100, 1'000}});
+    scene.leader(1, 2);
+    scene.ask(set(1, "huge", std::string(100, 'v')));
+    scene.sent<BodyPiece>();
+    for (int i = 0; i < 20; ++i) {
+        scene.deliver(PeerBusy{NodeId(2)}, scene.neighbour(ActorName::bus));
+        scene.pass(100ms);
+    }
+    scene.pass(2 * BodyTransfer::kPatience);  // The reports of the bus have a gap.
+    EXPECT_EQ(scene.count<BodyPiece>(), 0U);
+}
+
 }  // namespace gateway_writes_test
 }  // namespace raftbus

@@ -81,6 +81,21 @@ TEST_F(HugeBodies, OtherWritesPassOneAndItsEntryComesWithoutIt) {
     EXPECT_TRUE(sent[0].batches.at(0).body.empty());
 }
 
+TEST_F(HugeBodies, ASlowLinkCausesNeitherRepeatsNorALostQuorum) {
+    lead();
+    propose(1, kHuge);
+    node.sent.clear();
+    for (int i = 0; i < 100; ++i) {
+        for (const NodeId peer : {NodeId(2), NodeId(3)})
+            give(PeerBusy{peer}, {NodeId(1), ActorName::bus});
+        node.run(*actor, options.heartbeat);
+    }
+    EXPECT_TRUE(node.take<BodyPiece>().empty());
+    EXPECT_TRUE(node.take<QuorumLost>().empty());
+    node.run(*actor, 2 * options.election_timeout_min);
+    EXPECT_FALSE(node.take<QuorumLost>().empty());
+}
+
 TEST_F(HugeBodies, APeerThatAcknowledgesNothingIsSentOnlyAFew) {
     options.throttle.enabled = false;
     lead();

@@ -94,6 +94,19 @@ TEST_F(SenderTest, SendsAgainWhatIsNotAcknowledged) {
     EXPECT_EQ(pieces(), (Offsets{0, 100}));
 }
 
+TEST_F(SenderTest, SendsNothingAgainThatASlowLinkStillCarries) {
+    pieces();
+    for (int i = 0; i < 200; ++i) {
+        context.pass(options.election_timeout_min / 2);
+        sender.still_under_way(kPeer);
+        sender.resend_unanswered(LogIndex(20));
+    }
+    context.pass(2 * options.election_timeout_min);  // The reports of the bus have a gap.
+    sender.resend_unanswered(LogIndex(20));
+    EXPECT_EQ(pieces(), Offsets{});
+    EXPECT_EQ(sender.holds_log_at(), name.last.index);
+}
+
 TEST_F(SenderTest, ADeclinedSnapshotIsClosedAndANewerOneFollowsAfterGrowingPauses) {
     for (const Duration pause : {1s, 2s, 4s, 8s, 8s}) {
         ASSERT_EQ(pieces(), (Offsets{0, 100}));
@@ -247,7 +260,7 @@ protected:
             from.apply(batch_of(LogIndex(i), Term(1), {set("k", std::to_string(i))}), nullptr);
         from.begin_flush()();
         from.end_flush();
-        const auto snapshot = from.begin_snapshot({})();
+        const auto snapshot = from.make_snapshot();
         const std::string bytes = snapshot->read(0, snapshot->size());
         const SnapshotName name{snapshot->last(), 3, snapshot->size()};
         give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});
@@ -315,8 +328,7 @@ TEST_F(ServingTest, ReadsOneSnapshotUntilItIsTooOld) {
     give(FlushState{1});
     finish_flush();
     give(ReadSnapshot{kPeer, LogIndex(1), 0, 0, 10});
-    context.finish_job(actor);  // makes it
-    context.finish_job(actor);  // reads a piece
+    while (!context.jobs.empty()) context.finish_job(actor);
     const auto first = context.take<SnapshotRead>();
     ASSERT_EQ(first.size(), 1U);
     EXPECT_EQ(first[0].snapshot.last.index, LogIndex(1));
@@ -332,8 +344,7 @@ TEST_F(ServingTest, ReadsOneSnapshotUntilItIsTooOld) {
     EXPECT_EQ(second.at(0).offset, 10U);
     context.next_random = 1;
     give(ReadSnapshot{kPeer, LogIndex(2), first[0].snapshot.id, 15, 5});
-    context.finish_job(actor);
-    context.finish_job(actor);
+    while (!context.jobs.empty()) context.finish_job(actor);
     const auto third = context.take<SnapshotRead>();
     EXPECT_EQ(third.at(0).snapshot.last.index, LogIndex(2));
     EXPECT_EQ(third.at(0).offset, 0U) << "begins anew";

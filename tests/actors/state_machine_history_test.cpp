@@ -49,7 +49,7 @@ protected:
     }
     void install_other() {
         other.flush();
-        const auto snapshot = other->begin_snapshot({})();
+        const auto snapshot = other->make_snapshot();
         const SnapshotName name{.last = snapshot->last(), .size = snapshot->size()};
         const std::string bytes = snapshot->read(0, snapshot->size());
         give(WriteSnapshot{name, 0, crc32c(bytes), SharedBytes::copy(bytes)});

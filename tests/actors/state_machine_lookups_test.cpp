@@ -170,7 +170,7 @@ TEST_F(StateMachineLookups, AnInstallationWaitsForJobsAndDiscardsTheirRecords) {
     other.apply(testing::batch_of(LogIndex(1), Term(1), std::vector(3, set("a", "new"))), nullptr);
     other.begin_flush()();
     ASSERT_TRUE(other.end_flush());
-    const auto snapshot = other.begin_snapshot({})();
+    const auto snapshot = other.make_snapshot();
     Texts keys{"a"};  // The first jobs load this key, but leave others for later jobs.
     for (int i = 0; i < 1'100; ++i) keys.push_back(std::to_string(i));
     read(keys);

@@ -88,6 +88,16 @@ TEST_F(StorageActorTest, reads_see_what_was_appended_before_them) {
     EXPECT_EQ(reads[1], (LogRead{StorageNumber(3), LogIndex(1), LogIndex(2), {}}));
 }
 
+TEST_F(StorageActorTest, passes_on_its_acknowledgements_before_it_reads_the_log) {
+    append(1, {make_batch(1, 1)});
+    tell(ReadLog{StorageNumber(2), LogIndex(1), 1000}, ActorName::gateway);
+    append(3, {make_batch(2, 1)});
+    storage.on_drained();
+    ASSERT_EQ(context.sent.size(), 3U);
+    EXPECT_TRUE(context.sent.back().message.is<LogRead>());
+    EXPECT_EQ(context.passed_on, 2U);
+}
+
 TEST_F(StorageActorTest, truncates_and_replaces_entries) {
     append(1, {make_batch(1, 1), make_batch(2, 1)});
     append(2, {}, 2);

@@ -118,6 +118,7 @@ ChangeMembers incarnate(std::uint64_t id, std::uint64_t above) {
 }
 
 TEST_F(Raising, AnIncarnationIsDrawnWithTheFloor) {
+    options_.versions = kVersions;
     lead();
     commit();
     const Incarnation drawn =

@@ -231,5 +231,18 @@ TEST(WritePacer, AClientBelowItsShareGetsEverythingBesideAFlood) {
     }
 }
 
+TEST(WritePacer, AShortTimeoutDoesNotSlowAnotherClient) {
+    for (const Duration timeout : {1ms, 100ms, 500ms, 5'000ms}) {
+        SharedDisk disk;
+        disk.bytes_per_second = 300'000'000;
+        disk.sync_time = 300ms;
+        disk.offer({{.name = "patient", .timeout = 5s},
+                    {.name = "hasty", .bytes = 8 << 10, .interval = 10ms, .timeout = timeout}},
+                   20s);
+        EXPECT_EQ(disk.ended["patient"].refused + disk.ended["patient"].unknown, 0U)
+            << timeout / 1ms << " ms";
+    }
+}
+
 }  // namespace write_pacer_test
 }  // namespace raftbus

@@ -39,6 +39,8 @@ TEST(Display, CountsTheColumnsOfATerminal) {
     EXPECT_EQ(width("grün"), 4U);
     EXPECT_EQ(width("gru\u0308n"), 4U);
     EXPECT_EQ(width("鍵🙂"), 4U);
+    EXPECT_EQ(width("किताबें"), 5U);
+    EXPECT_EQ(width("\u1112\u1161\u11ab"), 2U);
     EXPECT_EQ(width("\xff\xe2\x82"), 3U);
 }
 

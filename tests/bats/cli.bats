@@ -53,12 +53,26 @@ field() { python3 -c 'import json, sys; print(eval(sys.argv[1], {"d": json.load(
 @test "values that look like options, files or stdin" {
     run -0 raftbus set negative -5
     [ "$(raftbus get negative)" = -5 ]
-    run -0 raftbus set at --literal @home
-    [ "$(raftbus get at)" = @home ]
+    run -0 raftbus set at --literal @/etc/passwd
+    [ "$(raftbus get at)" = @/etc/passwd ]
     run -0 raftbus set dashes -- --dashes
     [ "$(raftbus get dashes)" = --dashes ]
     run -2 raftbus set missing --file /no/such/file
     says "/no/such/file"
+}
+
+@test "a value that begins with @ is text, unless a file has that name" {
+    local value
+    cd "$BATS_TEST_TMPDIR"
+    mkdir folder
+    for value in @daily @@daily @ @folder "@$(printf '%05000d' 0)"; do
+        run -0 raftbus set schedule "$value"
+        run -0 raftbus append schedule "$value" --if-value "$value"
+        [ "$(raftbus get schedule)" = "$value$value" ]
+    done
+    touch daily
+    run -2 raftbus set schedule @daily
+    says "--file FILE" "--literal"
 }
 
 @test "json: strings where they are UTF-8, base64 where not" {
@@ -157,6 +171,14 @@ END
     raftbus txn -o json <<<'{"then": [{"op": "SCAN", "prefix": {"base64": "AA=="}}]}' | grep -q AP8=
 }
 
+@test "txn: a transaction can contain another" {
+    run -0 raftbus txn <<<'[{"op": "txn", "if": {"key": "inner", "present": true},
+        "else": [{"op": "SET", "key": "inner", "value": "v"}]}, {"op": "GET", "key": "inner"}]'
+    [ "${lines[*]:1}" = "txn: ELSE set inner get inner: v" ]
+    run -2 raftbus txn <<<'[{"op": "TXN", "else": [{"op": "DELETE", "prefix": ""}]}]'
+    says "then[0].else[0]: an empty prefix"
+}
+
 @test "txn: an error is named, exit 2" {
     run -2 raftbus txn <<<'{"if":'
     says "not JSON"
@@ -197,8 +219,8 @@ END
 
 @test "status lists every node, in every format" {
     run -0 raftbus status
-    says node role term leader commit applied keys digest speaks
-    [[ $output != *trouble* ]]
+    says node role term leader commit applied keys digest
+    [[ $output != *trouble* && $output != *speaks* ]]
     [ "$(grep -cE '^[123] ' <<<"$output")" = 3 ]
     run -0 raftbus status -o json
     [ "$(field 'sorted(n["node"] for n in d)' <<<"$output")" = "[1, 2, 3]" ]
@@ -355,7 +377,7 @@ END
     run -0 raftbus --version
     [[ ${lines[0]} =~ ^raftbus\ [0-9]+\.[0-9]+\.[0-9]+$ ]]
     [[ ${lines[1]} =~ ^commit\ ([0-9a-f]{12,}|unknown)$ ]]
-    [[ $(raftbus status) == *"..${lines[2]#cluster version }"* ]]
+    [ "$(raftbus status -o json | field 'd[0]["speaks"][1]')" = "${lines[2]#cluster version }" ]
     [[ ${lines[3]} == "build type Release" || ${lines[3]} == "build type "*" (not fully optimized)" ]]
 }
 

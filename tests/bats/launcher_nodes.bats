@@ -64,9 +64,12 @@ released_up() {
     mkdir first home
     ln -s first link
     released_up "$scratch/link"
+    kill -STOP "$(<first/n1.pid)" # A running node would soon notice the new link, and stop.
     ln -sfn home link
     run -0 cluster down
     says "no node is running"
+    ln -sfn first link
+    kill -CONT "$(<first/n1.pid)"
     raftbus no-op -e "127.0.0.1:$RAFTBUS_PORT"
 }
 

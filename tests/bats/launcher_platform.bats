@@ -54,6 +54,22 @@ expect_refusal() {
     CXX=no-such-compiler expect_refusal "needs GCC 16 or later, but no-such-compiler was not found"
 }
 
+@test "a missing tool is refused with the commands of the installation page" {
+    local commands
+    imitate uname "case \$1 in -m) echo x86_64 ;; *) echo Linux ;; esac"
+    mapfile -t commands < <(sed -n '/^apt-get update/,/^launch.toolchain.sh/p' "$top/docs/start/install.md")
+    ((${#commands[@]} == 3))
+    CXX=no-such-compiler expect_refusal "${commands[@]}"
+}
+
+@test "toolchain.sh installs only the tools that are missing, and refuses an unknown option" {
+    imitate micromamba "touch '$PWD/installed'; exit 1"
+    run -0 "$top/launch/toolchain.sh"
+    run -2 "$top/launch/toolchain.sh" --nodejs
+    says "usage:" "--node"
+    [[ ! -e installed ]]
+}
+
 @test "an older CMake is refused with both versions, and a later one is accepted" {
     imitate cmake 'echo cmake version 4.3.2'
     expect_refusal "needs CMake 4.4 or later, but cmake is version 4.3.2"
@@ -64,7 +80,7 @@ expect_refusal() {
 @test "the tests that use Node.js refuse an older one before they install anything" {
     imitate node 'echo v18.19.0'
     run -1 "$top/tests/run.sh" extra
-    says "needs Node.js 26 or later, but node is version 18.19.0"
+    says "needs Node.js 26 or later, but node is version 18.19.0" "launch/toolchain.sh --node"
     [[ ! -e installed ]]
 }
 

@@ -72,7 +72,7 @@ broken_links() {
     [ -z "$output" ]
     rm "$manual/actors/README.md"
     run -0 broken_links "$manual"
-    says "README.md: actors/README.md"
+    says "CONTRIBUTING.md: actors/README.md"
 }
 
 @test "the installed program has its debug information in a separate file, which gdb finds" {

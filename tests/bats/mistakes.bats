@@ -106,11 +106,11 @@ END
 2;/no/such/file|No such file;set k --file /no/such/file
 2;--file FILE|--literal;set k @/etc/hostname
 2;--file -|--literal;set k -
-2;--file FILE|--literal;put -- k @@x
-2;--file FILE|--literal;append k @x
-2;--file FILE|--literal;apply @x
+2;--file FILE|--literal;put -- k @/dev/stdin
+2;--file FILE|--literal;append k @/etc/passwd
+2;--file FILE|--literal;apply @/etc/passwd
 2;--file -|--literal;query -
-2;--if-value-file FILE|--literal;delete k --if-value @x
+2;--if-value-file FILE|--literal;delete k --if-value @/etc/passwd
 2;--file takes the place;set k v --file /etc/hostname
 2;folder|Is a directory;set k --file $FOLDER
 2;/no/such/file|No such file;txn /no/such/file

@@ -31,11 +31,9 @@ load helpers
         [ "$(sort -u <<<"$output")" = "$checkout" ]
     done
     cd "$top"
-    for script in tests/run.sh bench/compare.sh; do
-        ln -sf "$top/$script" "$scratch/bin/link"
-        run -0 "$script" --help
-        run -0 "$scratch/bin/link" --help
-    done
+    ln -sf "$top/tests/run.sh" "$scratch/bin/link"
+    run -0 tests/run.sh --help
+    run -0 "$scratch/bin/link" --help
 }
 
 @test "no script derives a directory from its own path without resolving the path" {

@@ -111,7 +111,7 @@ includes() {
 }
 
 @test "one folder knows RocksDB" {
-    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v -e '^storage/kv/rocksdb/' -e '^bench/contestants/' -e table_files_test | none
+    grep -lE '#include <rocksdb' "${sources[@]}" | grep -v -e '^storage/kv/rocksdb/' -e table_files_test | none
 }
 
 @test "what the simulator runs has no clock, no randomness, no thread and no socket" {
@@ -143,8 +143,8 @@ includes() {
 
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
-        only bus/workers/job_runner.hpp base/os/{inbox.hpp,resolver.cpp,strand.hpp,task_threads.hpp} bus/client_port/receive_hook.cpp \
-            bus/client_port/local_clients.hpp etcd/member/{relay.hpp,tls_tunnels.hpp,peer_survey.?pp} \
+        only bus/workers/job_runner.hpp base/os/{inbox.hpp,memory_limit.cpp,resolver.cpp,strand.hpp,task_threads.hpp,thread_limit.?pp} bus/client_port/receive_hook.cpp \
+            bus/client_port/local_clients.hpp etcd/member/{relay.hpp,peer_survey.?pp} \
             storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,instance.cpp,logger.cpp,value_recording.?pp} \
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,site,trends}.hpp cli/running/demo.cpp library/{private_logging.cpp,embedded/{exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp

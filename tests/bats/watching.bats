@@ -167,7 +167,7 @@ needs_a_terminal() {
 @test "status has one line for each node on a narrow terminal" {
     needs_a_terminal
     local columns
-    for columns in 60 80 100; do
+    for columns in 60 70 80; do
         run env COLUMNS=$columns python3 "$BATS_TEST_DIRNAME/terminal.py" "$RAFTBUS_BIN" status --
         output=$(tr -d '\r' <<<"$output")
         [[ $output == "node  role "*applied*digest* && $output != *…* ]]

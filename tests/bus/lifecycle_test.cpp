@@ -4,6 +4,7 @@
 #include <sched.h>
 
 #include <atomic>
+#include <latch>
 #include <set>
 #include <thread>
 
@@ -177,11 +178,29 @@ TEST_F(Lifecycle, AFailedDiskEndsTheNodeAndSoDoesAFailedJob) {
     one.start();
     EXPECT_NE(one.fatal().find("fdatasync of log-1: EIO"), std::string::npos);
     two.scripts[C].start = [](Context& me) {
-        me.run_in_background(1, [] { throw DiskFailed("flush: EIO"); });
+        me.run_in_background(1, JobKind::ordered, [] { throw DiskFailed("flush: EIO"); });
     };
     two.start();
     EXPECT_NE(two.fatal().find("background job): flush: EIO"), std::string::npos);
     EXPECT_FALSE(two.node().wait());
+}
+
+// libzmq's own thread would release it only after the actor has been destroyed.
+TEST_F(Lifecycle, AJobThatOutlastsItsWorkerIsReleasedByTheThreadThatEndsTheNode) {
+    std::latch begun(1);
+    std::atomic<std::thread::id> released_by;
+    one.scripts[C].start = [&](Context& me) {
+        std::shared_ptr<void> held(nullptr,
+                                   [&](void*) { released_by = std::this_thread::get_id(); });
+        me.run_in_background(1, JobKind::ordered,
+                             [&begun, held = std::move(held)] { begun.count_down(); });
+        begun.wait();
+        throw DiskFailed("fdatasync of log-1: EIO");
+    };
+    one.start();
+    one.fatal();
+    one.kill();
+    EXPECT_EQ(released_by.load(), std::this_thread::get_id());
 }
 
 TEST_F(Lifecycle, AfterAFailureNoMessageLeavesTheNode) {
@@ -203,7 +222,7 @@ TEST_F(Lifecycle, AfterAFailureNoMessageLeavesTheNode) {
     two.start();
     one.start();
     EXPECT_FALSE(one.node().wait());
-    EXPECT_EQ(one.node().counts().peer_sent.value(), 1u);
+    EXPECT_EQ(one.node().counts().peer_sent.value(), 2u) << "the greeting, and the first heartbeat";
 }
 
 TEST_F(Lifecycle, AFailureShowsWhatHappenedJustBefore) {

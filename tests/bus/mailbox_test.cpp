@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // One node: what actors say to each other, on one worker and on two.
+#include <latch>
 #include <set>
 #include <thread>
 
@@ -111,7 +112,7 @@ TEST_F(OneNode, JobsRunElsewhereOneAfterTheOtherAndReportBack) {
     toys.scripts[C].start = [=](Context& me) {
         *actor_thread = std::this_thread::get_id();
         for (int i = 1; i <= 3; ++i)
-            me.run_in_background(static_cast<JobId>(i), [=] {
+            me.run_in_background(static_cast<JobId>(i), JobKind::ordered, [=] {
                 *job_thread = std::this_thread::get_id();
                 order->push_back(i);
             });
@@ -121,6 +122,21 @@ TEST_F(OneNode, JobsRunElsewhereOneAfterTheOtherAndReportBack) {
     for (const std::uint64_t id : {1, 2, 3}) EXPECT_EQ(toys.received<AskReport>(A).second.ask, id);
     EXPECT_EQ(*order, (std::vector<int>{1, 2, 3}));
     EXPECT_NE(*actor_thread, *job_thread);
+}
+
+TEST_F(OneNode, AnOptionalJobDelaysNoJobWithAnotherId) {
+    const auto may_end = std::make_shared<std::latch>(1);
+    toys.scripts[B].start = [=](Context& me) {
+        me.run_in_background(1, JobKind::optional, [=] { may_end->wait(); });
+        me.run_in_background(2, JobKind::ordered, [] {});
+    };
+    toys.scripts[B].job_done = [=](Context& me, JobId id) {
+        me.tell(A, AskReport{id});
+        if (id == 2) me.run_in_background(3, JobKind::optional, [] {});
+        if (id == 3) may_end->count_down();
+    };
+    toys.start();
+    for (const std::uint64_t id : {2, 3, 1}) EXPECT_EQ(toys.received<AskReport>(A).second.ask, id);
 }
 
 TEST_F(OneNode, AWorkerThatKeepsItsThreadSharesItWithNoOther) {

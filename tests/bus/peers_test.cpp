@@ -199,6 +199,7 @@ TEST_F(TwoNodes, AClientsPortInPlaceOfAPeersIsNamed) {
         me.send(from.from, replies);
     };
     one.config.members[1].peer = two.config.client_bind;
+    two.config.members[0].peer = loopback(free_port());  // Its greeting would correct the address.
     send_when_up(B, Heartbeat{});
     one.start();
     two.start();

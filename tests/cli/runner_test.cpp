@@ -183,7 +183,8 @@ TEST_F(MembersCommand, WhatMakesNoSenseIsRefused) {
     EXPECT_EQ(run({"members", "remove", "9"}), Exit::refused);
     EXPECT_THAT(err.str(), HasSubstr("node 9 is not a member"));
     EXPECT_EQ(run({"members", "frob", "9"}), Exit::refused);
-    EXPECT_THAT(err.str(), HasSubstr("is not add, remove, promote, demote, replace or update"));
+    EXPECT_THAT(err.str(),
+                HasSubstr("is not add, invite, remove, promote, demote, replace or update"));
     EXPECT_EQ(run({"members", "add", "5", "nowhere", "tcp://h:2"}), Exit::refused);
     EXPECT_THAT(err.str(), HasSubstr("tcp://"));
     EXPECT_EQ(run({"members", "update", "2"}), Exit::refused);

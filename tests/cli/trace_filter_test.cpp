@@ -3,6 +3,7 @@
 
 #include "base/program/failure.hpp"
 #include "cli/verb.hpp"
+#include "messages/protocol/traced_keys.hpp"
 #include "observe/trace/filter.hpp"
 #include "tests/observe/trace_events.hpp"
 
@@ -56,9 +57,11 @@ TEST(TraceFilter, FollowsTheRequestsWhoseMarkNamesTheKey) {
     TraceFilter filter = filter_of({"--key", "colour"});
     TraceEvent mark = event_at(1, 1, NodeId(1), "Mark");
     mark.request = {NodeId(1), 42};
-    mark.text = "Set colours (3 B)";
+    client::KeyUse use{client::KeyUse::Extent::key, "colours"};
+    mark.facts.keys = encode_traced_keys({&use, 1});
     EXPECT_FALSE(filter.wants(mark));
-    mark.text = "Set colour (3 B)";
+    use.key = "colour";
+    mark.facts.keys = encode_traced_keys({&use, 1});
     EXPECT_TRUE(filter.wants(mark));
     TraceEvent propose = message(NodeId(2), ActorName::replicator, "Propose");
     EXPECT_FALSE(filter.wants(propose));

@@ -12,12 +12,16 @@ set(main_uses
 # `tests/run.sh quick` runs these beside the unit tests.
 set(quick tidy.bats main_path_test short)
 # These need other languages, a browser or other large packages (cmake/packages-test-extra.txt).
-set(interop clients_test etcd_access_test etcd_chaos_test etcd_differential_test etcd_fields_test etcd_rehearsal_test
-    etcd_advice_test etcd_takeover_test library_test recipes_test robustness_test site_test trace_faults_test
-    trace_views_test wire_secrecy_test)
-# These also run on the program with ASan and UBSan; page_test runs only there.
-set(sanitized etcd_cluster_test etcd_command_test etcd_memory_test etcd_node_test etcd_test etcd_tls_test
-    etcd_users_test http_ports_test malformed_test page_history_test page_test restart_test whole_node_test)
+set(interop applications_test clients_test etcd_access_test etcd_chaos_test etcd_differential_test etcd_fields_test
+    etcd_containers_test etcd_flags_test etcd_rehearsal_test etcd_advice_test etcd_takeover_test invitations_test
+    library_test page_test recipes_test robustness_test site_test strands_test trace_faults_test trace_views_test
+    etcd_snapshot_test wire_secrecy_test)
+# These also run on the program with ASan and UBSan.
+set(sanitized etcd_command_test etcd_http2_test etcd_memory_test etcd_node_test etcd_test
+    etcd_tls_test etcd_users_test http_ports_test malformed_test page_history_test restart_test whole_node_test)
+if(RAFTBUS_SANITIZE STREQUAL "thread")
+    set(sanitized whole_node_test)
+endif()
 # These take longest, so they begin first.
 set(long library_test clients_test page_test etcd_takeover_test etcd_cluster_test failover_test recipes_test
     docs_test runbooks_test etcd_advice_test trace_faults_test cluster.bats)
@@ -47,7 +51,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})
 foreach(file ${files})
     cmake_path(GET file STEM module)
     cmake_path(REMOVE_EXTENSION file OUTPUT_VARIABLE name)
-    if((RAFTBUS_SANITIZE AND NOT module IN_LIST sanitized) OR (NOT RAFTBUS_SANITIZE AND module STREQUAL "page_test"))
+    if(RAFTBUS_SANITIZE AND NOT module IN_LIST sanitized)
         continue()
     endif()
     set(suite system)

@@ -86,10 +86,14 @@ TEST_F(EtcdLag, AStartingNodeRefusesAHeldWriteWhenASnapshotArrives) {
 TEST_F(EtcdLag, AJoiningMemberServesOnlyOnceItHasCaughtUp) {
     const auto ignore = [](const std::string&) {};
     etcd::MemberStartup member(translator, {.joins = true}, ignore, ignore);
-    status = {{"applied", 7}, {"behind", 100}, {"last", 7}, {"cluster_version", 14}};
+    status = {{"applied", 7},
+              {"behind", 100},
+              {"last", 7},
+              {"cluster_version", std::uint64_t{kVersions.oldest}}};
     for (int tenth = 0; tenth < 100; ++tenth) run();
     EXPECT_FALSE(translator.serves());
-    status = {{"applied", 107}, {"last", 107}, {"cluster_version", 14}};
+    status = {
+        {"applied", 107}, {"last", 107}, {"cluster_version", std::uint64_t{kVersions.oldest}}};
     for (int tenth = 0; tenth < 5; ++tenth) run();
     EXPECT_TRUE(translator.serves());
 }

@@ -33,7 +33,8 @@ std::string call_of(const std::string& path, int stream = 1) {
 struct Connection {
     SilentGateway gateway;
     etcd::Translator translator{gateway, {}, Moment()};
-    const std::unique_ptr<net::Session> session = etcd::make_grpc_session({translator, {1}, [] {}});
+    const std::unique_ptr<net::Session> session =
+        etcd::make_http2_session({translator, {1}, [] {}});
 
     std::string output_after(Duration time) {
         translator.advance(translator.now() + time);
@@ -93,6 +94,19 @@ TEST_F(Pings, SeveralAtOnceAreAnsweredInOrder) {
 TEST_F(Pings, AFloodWhoseAnswersAreNotReadEndsTheConnection) {
     for (int i = 0; i < 20'000; ++i) connection.session->receive(ping('a'));
     EXPECT_TRUE(connection.session->ended());
+}
+
+TEST(GrpcSession, ResetsACallWithTooManyHeaders) {
+    Connection connection;
+    connection.session->receive(kPreface);
+    constexpr char kContinuation = 9;
+    const std::string large_field = "\x40\1a\x70"s + std::string(0x70, 'v');
+    const std::string repetitions(120, '\xbe');  // Each byte names the newest field of the table.
+    connection.session->receive(frame(kHeaders, 0, 1, large_field));
+    for (int i = 0; i < 5; ++i)
+        connection.session->receive(frame(kContinuation, i == 4 ? kEndHeaders : 0, 1, repetitions));
+    EXPECT_TRUE(connection.output_after({}).contains(frame(kReset, 0, 1, "\0\0\0\x0b"s)));
+    EXPECT_FALSE(connection.session->ended());
 }
 
 TEST(GrpcSession, AnnouncesAStopBeforeItEnds) {

@@ -38,7 +38,7 @@ protected:
     void dial() {
         ASSERT_THAT(bridge.links_to_dial(), ElementsAre(kLink));
         outgoing = bridge.dial(kLink, kOutgoing);
-        incoming = bridge.accept(kIncoming);
+        incoming = bridge.accept(kIncoming, /*descriptor=*/9);
     }
     static void carry(LocalEnd& from, LocalEnd& to) {
         std::string bytes(4'096, '\0');
@@ -52,7 +52,7 @@ protected:
     void connect() {
         dial();
         exchange();
-        EXPECT_THAT(notes(), ElementsAre(RelayNote::dialled, RelayNote::up));
+        EXPECT_THAT(notes(), ElementsAre(RelayNote::dialled, RelayNote::accepted, RelayNote::up));
     }
     void send(RelayNote note, std::uint64_t number, std::string_view text) {
         Frames frames;
@@ -115,6 +115,32 @@ TEST_F(Bridge, ASilentLinkEndsAfterThreeElectionTimeoutsAndConnectsAgain) {
     connect();
 }
 
+TEST_F(Bridge, AnAnswerKeepsALinkWhosePingIsStillOnItsWay) {
+    connect();
+    for (int i = 0; i < 10; ++i) {
+        turn_after(1s);
+        send(RelayNote::port_answer, kIncoming, "a sign of life");
+        carry(*incoming, *outgoing);
+    }
+    EXPECT_FALSE(outgoing->abandoned());
+}
+
+TEST_F(Bridge, FailedAttemptsBackOffUntilOneSucceeds) {
+    const auto lose_connection = [this] {
+        outgoing.reset();
+        incoming.reset();
+        notes();
+        return bridge.next_due().value() - now;
+    };
+    for (const Duration pause : {100ms, 200ms, 400ms, 400ms}) {
+        dial();
+        EXPECT_EQ(lose_connection(), pause);
+        turn_after(pause);
+    }
+    connect();
+    EXPECT_EQ(lose_connection(), options.reconnect);
+}
+
 TEST_F(Bridge, AHandshakeThatDoesNotCompleteEndsBothConnections) {
     dial();
     turn_after(options.handshake_timeout);
@@ -126,7 +152,8 @@ TEST_F(Bridge, TheBusLearnsOfAnotherProtocol) {
     dial();
     EXPECT_EQ(outgoing->send("HTTP/1.1 400 Bad Request\r\n"), -1);
     outgoing.reset();
-    EXPECT_THAT(notes(), ElementsAre(RelayNote::dialled, RelayNote::garbled, RelayNote::lost));
+    EXPECT_THAT(notes(), ElementsAre(RelayNote::dialled, RelayNote::accepted, RelayNote::garbled,
+                                     RelayNote::lost));
 }
 
 TEST_F(Bridge, AllConnectionsEndWithTheNode) {
@@ -139,7 +166,7 @@ TEST_F(Bridge, AllConnectionsEndWithTheNode) {
     outgoing.reset();
     incoming.reset();
     EXPECT_THAT(notes(), IsEmpty());
-    EXPECT_EQ(bridge.accept(3), nullptr);
+    EXPECT_EQ(bridge.accept(3, /*descriptor=*/9), nullptr);
     EXPECT_EQ(bridge.next_due(), std::nullopt);
 }
 

@@ -73,7 +73,7 @@ void run_connection(etcd::Translator& translator, LeaderlessGateway& gateway,
                     std::string_view input) {
     const etcd::SessionContext context{translator, {1}, [] {}};
     const auto session =
-        input.starts_with("PRI ") ? make_grpc_session(context) : make_json_session(context);
+        input.starts_with("PRI ") ? make_http2_session(context) : make_http1_session(context);
     const std::size_t piece = 1 + input.size() % 61;
     for (std::size_t at = 0; at < input.size() && !session->ended(); at += piece) {
         session->receive(input.substr(at, piece));

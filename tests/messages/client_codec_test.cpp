@@ -187,6 +187,17 @@ TEST(ClientRequest, ABackupBeginsOrGoesOn) {
     expect_refused(op("BACKUP").field("offset", 9), "BAD_REQUEST", "'backup'");
 }
 
+TEST(ClientRequest, AViewBeginsWithAPrefixAndContinuesWithItsId) {
+    EXPECT_FALSE(taken<Backup>(op("BACKUP")).of_view());
+    EXPECT_TRUE(taken<Backup>(op("BACKUP").field("prefix", "")).of_view());
+    EXPECT_EQ(taken<Backup>(op("BACKUP").field("view", 7).field("offset", 9)).view, 7u);
+    expect_refused(op("BACKUP").field("prefix", "").field("view", 7), "BAD_REQUEST", "only one");
+    expect_refused(op("BACKUP").field("backup", 1).field("view", 7), "BAD_REQUEST", "only one");
+    expect_refused(op("BACKUP").field("prefix", "").field("sort", "key"), "BAD_REQUEST", "'sort'");
+    expect_refused(op("BACKUP").field("sort", "revision"), "BAD_REQUEST", "'prefix'");
+    expect_refused(op("BACKUP").field("close", true), "BAD_REQUEST", "'view'");
+}
+
 TEST(ClientRequest, LeaseReadsNeedLeases) {
     const std::string body = op("GET").field("key", "k").field("consistency", "lease");
     expect_refused(body, "UNSUPPORTED", "lease");

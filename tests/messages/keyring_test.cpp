@@ -46,4 +46,44 @@ TEST_F(KeyringChanges, ARepeatedRotationShortensTheGraceTime) {
     }
 }
 
+class KeyringInvitations : public KeyringChanges {
+protected:
+    void SetUp() override {
+        ASSERT_TRUE(takes({Action::add, "n1", key('b')}));
+        ASSERT_TRUE(sent_by(key('a'), invitation));
+    }
+    // An empty key stands for a node. Returns true if the keyring has changed.
+    bool sent_by(const std::string& sender, const KeyChange& change) {
+        const Result<bool> changed = keyring.apply(
+            change, {.index = LogIndex(2), .by = keyring.by_key(sender), .members = members});
+        return changed.ok() && *changed;
+    }
+
+    const KeyChange invitation{.action = Action::invite,
+                               .name = "n2",
+                               .key = key('i'),
+                               .life_ms = 1'000,
+                               .replaces = NodeId(1)};
+    std::vector<NodeId> members{NodeId(1), NodeId(2)};
+};
+
+TEST_F(KeyringInvitations, TheReplacedNodeKeepsItsKeyWhileItIsAMember) {
+    ASSERT_TRUE(sent_by(key('i'), {Action::redeem, "n2", key('c')}));
+    keyring = Keyring::decode(keyring.encode()).value();
+    EXPECT_FALSE(sent_by("", {Action::conclude, "n2"}));
+    members = {NodeId(2)};
+    EXPECT_TRUE(sent_by("", {Action::conclude, "n2"}));
+    EXPECT_EQ(keyring.nodes().of(NodeId(1)), nullptr);
+    EXPECT_FALSE(keyring.redeemed_invitation(NodeId(2))->replaces);
+}
+
+TEST_F(KeyringInvitations, ARevocationEndsTheReplacementAndNoRepetitionUndoesIt) {
+    ASSERT_TRUE(sent_by(key('a'), {Action::revoke, "invitation:n2"}));
+    EXPECT_FALSE(sent_by(key('a'), invitation));
+    EXPECT_NE(keyring.refusal(keyring.by_key(key('i')), {}), "");
+    ASSERT_TRUE(takes({Action::add, "n2", key('c')}));
+    members = {NodeId(2)};
+    EXPECT_FALSE(sent_by("", {Action::conclude, "n2"}));
+}
+
 }  // namespace raftbus::auth

@@ -35,7 +35,7 @@ TEST(TracedKeys, ARangeMatchesTheKeysInIt) {
 
 TEST(TracedKeys, APrefixMatchesTheKeysAndRangesThatTouchIt) {
     const auto touches = [](const KeyUse& use, std::string_view wanted) {
-        return traced_keys_touch_prefix(encode_traced_keys({&use, 1}), wanted) == true;
+        return traced_keys_touch_prefix(encode_traced_keys({&use, 1}), wanted);
     };
     const std::string long_key(3'000, 'k');
     EXPECT_TRUE(touches({key, "app/a"}, "app/"));
@@ -45,7 +45,6 @@ TEST(TracedKeys, APrefixMatchesTheKeysAndRangesThatTouchIt) {
     EXPECT_TRUE(touches({prefix, "app/a/"}, "app/"));
     EXPECT_FALSE(touches({range, "a", "app/"}, "app/"));
     EXPECT_FALSE(touches({range, "app0", "b"}, "app/"));
-    EXPECT_FALSE(traced_keys_touch_prefix("#0123456789abcdef ", "app/").has_value());
 }
 
 TEST(TracedKeys, TheLargestTransactionIsBoundedAndMissesNoKey) {

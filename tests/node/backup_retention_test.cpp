@@ -33,7 +33,8 @@ protected:
             if (kind == 'n') content[8] = kBackupVersion + 1;
             const std::string path = directory + "/" + std::to_string(files.size());
             std::ofstream(path) << content;
-            files.push_back({0, 1'000, path, std::filesystem::last_write_time(path)});
+            files.push_back(
+                {std::ssize(files), 1'000, path, std::filesystem::last_write_time(path)});
         }
     }
     std::string left() const {
@@ -47,13 +48,19 @@ protected:
     std::string kinds;
     std::vector<BackupDirectory::File> files;
     spdlog::logger log{"test"};
-    BackupRetention retention{2, [] {}, log};
+    BackupRetention retention{2, std::chrono::seconds(1), [] {}, log};
 };
 
 TEST_F(Retention, CountsOnlyIntactFiles) {
     create("dniidtni");
     retention.prune(files);
     EXPECT_EQ(left(), ".n.idtni");
+}
+
+TEST_F(Retention, KeepsOnlyTheNewestExtraBackupBesideTheRegularOnes) {
+    create("iiiiiiiii");
+    BackupRetention(2, std::chrono::seconds(3), [] {}, log).prune(files);
+    EXPECT_EQ(left(), "...i..i.i");
 }
 
 TEST_F(Retention, ReadsAFileAgainAfterItHasChanged) {

@@ -175,7 +175,7 @@ TEST_F(JournalFindings, ALockIsNotJudgedIfANodeMayHaveForgottenItsRelease) {
     write_lock(1, 8'000, 5, 10'000);
     write_lock(2, 9'000, 4, 0, /*complete_ms=*/7'000);
     EXPECT_EQ(kinds(), "|");
-    looks.back().nodes[1].vitals.value = {};  // An older release reports no locks.
+    looks.back().nodes[1].vitals.value = {};  // The node has reported no locks.
     EXPECT_EQ(kinds(), "|");
 }
 

@@ -5,23 +5,17 @@
 #
 # Owns: what an operator may expect of the unit.
 set -euxo pipefail
-exec >/trial/service.log 2>&1
+exec >/trial/log 2>&1
 trap 'journalctl --no-pager --unit raftbus --lines 30' ERR
 set -o errtrace
+# shellcheck source=tests/packages/checks.sh
+source /trial/checks.sh
 export HOME=/root
 config=/etc/raftbus/raftbus.conf
 cp "$config" /trial/default.conf
 
-not() { if "$@"; then return 1; fi; }
 property() { systemctl show --value --property "$1" raftbus; }
 has() { [[ $(property "$1") == *"$2"* ]]; }
-eventually() {
-    local end=$((SECONDS + 60))
-    until "$@"; do
-        ((SECONDS < end))
-        sleep 0.1
-    done
-}
 # configure LINE...: the default configuration, in which these lines replace those of the same name.
 configure() {
     cp /trial/default.conf "$config"
@@ -126,4 +120,20 @@ systemctl kill --signal KILL raftbus
 eventually has NRestarts 1
 eventually systemctl is-active raftbus
 [[ $(raftbus get place) == default ]]
+
+scene an invited node creates its key file
+raftbus keys init /trial/keys --nodes 1
+systemd-run --unit founder --service-type notify raftbus node --data /trial/founder --keys /trial/keys/n1.key \
+    --peers 1=tcp://127.0.0.1:7239
+export RAFTBUS_KEY=/trial/keys/admin.key
+raftbus members invite 2 tcp://127.0.0.1:7249 tcp://127.0.0.1:7248 --replace 1 --out /etc/raftbus/invitation
+rm -r /var/lib/raftbus/*
+printf '%s\n' 'keys = /var/lib/raftbus-keys/node.key' 'invitation = /etc/raftbus/invitation' >"$config"
+is_refused # Only root can read the invitation.
+chown raftbus: /etc/raftbus/invitation
+systemctl start raftbus
+is_alone() { [[ $(raftbus keys list -e 127.0.0.1:7248 | awk '$2 == "node" { print $1 }') == n2 ]]; }
+eventually is_alone
+systemctl restart raftbus
+eventually is_alone
 touch /trial/passed

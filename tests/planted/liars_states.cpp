@@ -34,6 +34,7 @@ public:
         return base_.remove_segments(first, last);
     }
     KvProgress progress() override { return base_.progress(); }
+    OpenCheckpoint checkpoint() override { return base_.checkpoint(); }
     std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
                                        const SnapshotOptions& options) override {
         return base_.snapshot(std::move(attachments), options);

@@ -44,8 +44,7 @@ public:
         for (const Item& item : answer.items) look_at(item.key.view());
         return answer;
     }
-    std::function<std::shared_ptr<Snapshot>()> begin_snapshot(
-        const SnapshotOptions& options) override {
+    std::function<SnapshotJob()> begin_snapshot(const SnapshotOptions& options) override {
         return [this, work = KvForwarding::begin_snapshot(options)] {
             ScanQuery all;
             all.limit = all.bytes_max = UINT64_MAX;

@@ -2,6 +2,8 @@
 // Scenes of disks that are full, slow, or damaged: P5, P6, D2 and D3 of
 // docs/internals/development.md, "Scenarios".
 
+#include <ranges>
+
 #include "sim/faults/bit_rot.hpp"
 #include "storage/log/format.hpp"
 #include "tests/sim/scene.hpp"
@@ -146,6 +148,29 @@ TEST_P(Disks, P6_SyncsOfASecondOnTheLeaderOrAFollowerHoldUpNobodyForLong) {
         scene.seconds_pass(3);
         scene.wait_until_equal();
     }
+}
+
+// An election needs a sync of the candidate, and then one of a voter.
+TEST_P(Disks, P6_SyncsThatOutlastTheElectionTimeoutOnlyDelayAnElection) {
+    for (const Duration sync : {300ms, 1000ms})
+        for (const std::size_t slow_survivors : {1, 2}) {
+            Scene scene(3, seed());
+            const std::uint32_t leader = scene.wait_for_leader();
+            scene.client.set("k", "before");
+            for (const std::uint32_t node : scene.others(leader) | std::views::take(slow_survivors))
+                scene.sync_takes(node, sync);
+            scene.cluster.kill(leader);
+            EXPECT_NO_THROW(scene.wait_for_leader_other_than(leader, 40 * sync))
+                << slow_survivors << " disks need " << sync;
+        }
+}
+
+TEST_P(Disks, P6_AllNodesHaveSlowSyncsAndLoseTheirLeaderAtOnce) {
+    Scene scene(5, seed());
+    const std::uint32_t leader = scene.wait_for_leader();
+    for (std::uint32_t node = 1; node <= 5; ++node) scene.sync_takes(node, 500ms);
+    scene.isolate({leader});
+    scene.wait_for_leader_other_than(leader, 30s);
 }
 
 TEST_P(Disks, D2_ANodeWhoseLogHasRottenDoesNotStart) {

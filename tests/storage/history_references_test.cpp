@@ -153,7 +153,7 @@ TEST(HistoryReferences, ASnapshotAndItsReceiverHaveEachValueOnce) {
     for (int round = 0; round < 3; ++round)
         for (int key = 0; key < 30; ++key) from.overwrite(std::to_string(key), 1);
     from.flush();
-    const auto snapshot = from.state->begin_snapshot({})();
+    const auto snapshot = from.state->make_snapshot();
     const std::string bytes = snapshot->read(0, snapshot->size());
     const Values values = from.changes();
     for (const std::string& value : values) EXPECT_EQ(bytes.find(value), bytes.rfind(value));
@@ -169,7 +169,7 @@ TEST(HistoryReferences, ASnapshotWithoutTheHistoryHasOnlyTheKeys) {
     from.flush();
     to.write(testing::set("key", "old"));
     to.history().give_up(to.applied());
-    const auto snapshot = from.state->begin_snapshot({.with_history = false})();
+    const auto snapshot = from.state->make_snapshot({.with_history = false});
     const std::string bytes = snapshot->read(0, snapshot->size());
     EXPECT_EQ(bytes.find(values[50]), std::string::npos);
     ASSERT_TRUE(install(to, bytes, snapshot->last()));
@@ -186,7 +186,7 @@ TEST_P(SnapshotOfHistory, CarriesValuesThatTheNodeHasDroppedSince) {
     Store from({.revisions = 100}, GetParam()), to;
     const Values values = from.overwrite("key", 50);
     from.flush();
-    const auto snapshot = from.state->begin_snapshot({})();
+    const auto snapshot = from.state->make_snapshot();
     from.write(testing::erase("key"));
     from.state->apply(from.logged(std::vector<Command>(100)), nullptr);
     from.collect();

@@ -177,7 +177,7 @@ TEST_F(KeyCountTest, TheCountIsExactAgainAfterAMassDeletion) {
 TEST_F(KeyCountTest, ASnapshotCarriesTheCount) {
     write(*state, 0, 500);
     flush(*state);
-    const auto snapshot = state->begin_snapshot({})();
+    const auto snapshot = state->make_snapshot();
     const testing::TempDirectory other;
     const auto follower = std::move(KvRocksdb::open(other.path() + "/state", {}).value());
     write(*follower, 1'000, 1'100);

@@ -91,6 +91,7 @@ public:
     std::string_view value() const override { return "v"; }
     std::uint64_t revision() const override { return 1; }
     KeyOrigin origin() const override { return {}; }
+    WallTime expires_at() const override { return {}; }
 
 private:
     bool there_;
@@ -140,6 +141,7 @@ public:
     std::string_view value() const override { return "v"; }
     std::uint64_t revision() const override { return 1; }
     KeyOrigin origin() const override { return {}; }
+    WallTime expires_at() const override { return {}; }
 
 private:
     void hide() {

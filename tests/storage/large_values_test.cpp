@@ -321,7 +321,7 @@ TEST(ValuesInSnapshots, ArePinnedAndArriveWithoutGarbage) {
     ValueStore from, to;
     for (const char* key : {"c", "a", "b", "a"}) from.write(set(key, large(*key, 3'000)));
     from.flush();
-    auto snapshot = from.state->begin_snapshot({})();
+    auto snapshot = from.state->make_snapshot();
     for (const char* key : {"a", "b", "c"}) from.write(erase(key));
     from.collect();
     EXPECT_EQ(from.values().usage().pinned, ValueStore::kSegmentBytes);
@@ -343,7 +343,7 @@ TEST(ValuesInSnapshots, OneThatChangedOnTheWayIsRefused) {
     ValueStore from, to;
     from.write(set("a", large('a')));
     from.flush();
-    const auto snapshot = from.state->begin_snapshot({})();
+    const auto snapshot = from.state->make_snapshot();
     std::string bytes = snapshot->read(0, snapshot->size());
     bytes.back() = '?';
     EXPECT_FALSE(install(to, bytes, snapshot->last()));
@@ -360,7 +360,7 @@ TEST(RottenValue, IsNamedAndNeitherServedNorCopiedNorSent) {
     const std::string damage = damage_in([&] { store.get("a"); });
     EXPECT_TRUE(damage.starts_with("the value of revision 2 is damaged: 1000 bytes")) << damage;
     EXPECT_THROW(store.begin_collection()->copy(), StateDamaged);
-    EXPECT_THROW(store.state->begin_snapshot({})()->read(0, 1 << 20), StateDamaged);
+    EXPECT_THROW(store.state->make_snapshot()->read(0, 1 << 20), StateDamaged);
     const auto found =
         KvArchive::open(store.path() + "/state").value()->verify([](std::uint64_t) {});
     ASSERT_EQ(found.size(), 1U);

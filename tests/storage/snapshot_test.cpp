@@ -83,7 +83,7 @@ TEST_P(SnapshotTest, ReplacesAnotherState) {
     const ScanAnswer then = everything(*from);
     const EntryId last = from->applied();
     const std::uint64_t digest = from->digest();
-    const auto snapshot = from->begin_snapshot({})();
+    const auto snapshot = from->make_snapshot();
     ASSERT_EQ(snapshot->last(), last);
     fill(*from, 700);  // later entries are not in it
     flush(*from);
@@ -108,7 +108,7 @@ TEST_P(SnapshotTest, WhatIsNotWholeOrNotTheRightOneChangesNothing) {
     const auto from = make("from"), to = make("to");
     fill(*from, 500);
     flush(*from);
-    const auto snapshot = from->begin_snapshot({})();
+    const auto snapshot = from->make_snapshot();
     fill(*to, 20);
     flush(*to);
     const ScanAnswer before = everything(*to);
@@ -128,7 +128,7 @@ TEST(SnapshotOnDisk, SurvivesARestartAndRemembersThatItWasInstalled) {
     auto from = std::move(KvRocksdb::open(directory.path() + "/from", {}).value());
     fill(*from, 300);
     flush(*from);
-    auto snapshot = from->begin_snapshot({})();
+    auto snapshot = from->make_snapshot();
     auto to = std::move(KvRocksdb::open(path, {}).value());
     ASSERT_TRUE(install(*to, copy(*snapshot, *to, 10'000), snapshot->last()));
     to.reset();
@@ -198,13 +198,13 @@ protected:
 };
 
 TEST_F(RottenSnapshot, IsNotSent) {
-    const auto snapshot = from->begin_snapshot({})();
+    const auto snapshot = from->make_snapshot();
     flip(directory.path() + "/from");  // the snapshot's files are hard links to these
     EXPECT_THROW(snapshot->read(0, 100'000'000), StateDamaged);
 }
 
 TEST_F(RottenSnapshot, IsNotInstalled) {
-    const auto snapshot = from->begin_snapshot({})();
+    const auto snapshot = from->make_snapshot();
     auto incoming = copy(*snapshot, *to, 1000);
     flip(directory.path() + "/to-incoming");
     const EntryId before = to->applied();
@@ -217,7 +217,7 @@ TEST_F(RottenSnapshot, IsNotInstalled) {
 }
 
 TEST_F(RottenSnapshot, OfAnotherDigestIsNotInstalled) {
-    const auto snapshot = from->begin_snapshot({})();
+    const auto snapshot = from->make_snapshot();
     const auto end = [&](std::uint64_t digest) {
         const Status done =
             to->begin_install(copy(*snapshot, *to, 1000), snapshot->last(), digest)();
@@ -297,7 +297,7 @@ protected:
         KvLayers other(from, {});
         fill(other, last);
         flush(other);
-        auto snapshot = other.begin_snapshot({})();
+        auto snapshot = other.make_snapshot();
         ASSERT_TRUE(install(state, copy(*snapshot, state, 1000), snapshot->last()));
     }
     sim::SimDisk disk;

@@ -84,7 +84,7 @@ TEST_F(StateFilesTest, WhereThereAreNoHardLinksFilesAreCopied) {
         g_link_error = error;
         write(*from, "a");
         write(*from, "b");
-        const auto snapshot = from->begin_snapshot({})();
+        const auto snapshot = from->make_snapshot();
         ASSERT_TRUE(snapshot);
         auto incoming = to->receive_snapshot();
         ASSERT_TRUE(incoming->append(snapshot->read(0, snapshot->size())));

@@ -30,12 +30,10 @@ public:
     Moment now() const override { return now_; }
     WallTime wall_time() const override { return WallTime(now_.time_since_epoch().count()); }
     std::uint64_t random(std::uint64_t bound) override { return next_random % bound; }
-    void run_in_background(JobId id, JobWork work) override {
+    void run_in_background(JobId id, JobKind, JobWork work) override {
         jobs.emplace_back(id, std::move(work));
     }
-    void read_in_background(JobId id, JobWork work) override {
-        run_in_background(id, std::move(work));
-    }
+    void pass_on_messages() override { passed_on = sent.size(); }
     void log(LogLevel, std::string_view text) override { logged.emplace_back(text); }
     void note(const Incident& incident, std::string_view) override { noted.push_back(incident); }
     bool traced() const override { return false; }
@@ -86,6 +84,7 @@ public:
     std::vector<Sent> sent;
     std::map<TimerId, Moment> timers;
     std::deque<std::pair<JobId, JobWork>> jobs;
+    std::size_t passed_on = 0;  // The size of `sent` at the last pass_on_messages().
     std::vector<std::string> logged;
     std::vector<Incident> noted;
     std::uint64_t next_random = 0;

@@ -13,6 +13,7 @@ inline constexpr std::uint32_t kKnowsMachineActions = 13;
 inline constexpr std::uint32_t kKnowsAlarms = 14;
 inline constexpr std::uint32_t kKnowsCappedDeletions = 14;
 inline constexpr std::uint32_t kKnowsSilentWakes = 14;
+inline constexpr std::uint32_t kKnowsStrictKeepTtl = 15;
 
 // A leader with these versions appends no configuration for peers that it has not heard, so a
 // script about Raft alone has only its own entries in the log.

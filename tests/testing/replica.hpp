@@ -82,7 +82,7 @@ public:
     }
     void install_from(Replica& other) {
         other.flush();
-        const auto snapshot = other->begin_snapshot({})();
+        const auto snapshot = other->make_snapshot();
         auto incoming = state_->receive_snapshot();
         incoming->append(snapshot->read(0, snapshot->size()));
         const Status done = state_->begin_install(std::move(incoming), snapshot->last(), {})();

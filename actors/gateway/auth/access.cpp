@@ -3,6 +3,7 @@
 
 #include "actors/gateway/watches/watch_failures.hpp"
 #include "actors/gateway/watches/watches.hpp"
+#include "messages/protocol/lock_keys.hpp"
 #include "messages/protocol/op_kinds.hpp"
 namespace raftbus {
 namespace {
@@ -70,6 +71,10 @@ std::optional<auth::Caller> GatewayAccess::pass(const Arrival& arrival) {
     if (!honours(caller)) {
         turn_away(arrival, caller);
         return std::nullopt;
+    }
+    if (caller.rotations != holder(caller).keys.rotations) {
+        account(caller).previous_used = context_.now();
+        account(caller).previous_replaced = holder(caller).keys.rotations;
     }
     // A CANCEL only frees resources, so no limit refuses it.
     const bool cancels = request && std::holds_alternative<client::Cancel>(request->operation);
@@ -220,6 +225,19 @@ void GatewayAccess::check_watches() {
     });
 }
 
+std::vector<client::PreviousUse> GatewayAccess::previous_uses() const {
+    std::vector<client::PreviousUse> uses;
+    const std::vector<auth::Holder>& holders = keys.keyring().holders();
+    for (std::size_t place = 1; place < accounts_.size() && place <= holders.size(); ++place) {
+        const Account& its = accounts_[place];
+        const auth::Holder& who = holders[place - 1];
+        if (its.previous_replaced == 0 || its.previous_replaced != who.keys.rotations) continue;
+        const Duration idle = context_.now() - its.previous_used;
+        uses.push_back({who.name, static_cast<std::uint64_t>(idle / 1ms)});
+    }
+    return uses;
+}
+
 // ---- limits
 
 std::optional<std::string> GatewayAccess::over_limit(auth::Caller caller,
@@ -317,6 +335,20 @@ std::string GatewayAccess::refusal(auth::Caller caller) const {
     return keys.keyring().refusal(caller, context_.wall_time());
 }
 
+// Clients wait for the end of some refusals, so a permanent one has no reason.
+Incident::Reason GatewayAccess::reason_of_refusal(auth::Caller caller) const {
+    using enum Incident::Reason;
+    if (caller.is_guest()) return login_required;
+    if (caller.kind == auth::Caller::Kind::bad_token) return token_invalid;
+    if (!caller) return key_unknown;
+    const auth::Holder& who = holder(caller);
+    if (who.account) return token_invalid;
+    if (who.standing == auth::Standing::revoked) return none;
+    if (who.standing == auth::Standing::suspended) return key_suspended;
+    if (who.expires && context_.wall_time() >= who.expires) return key_expired;
+    return caller.rotations != who.keys.rotations ? key_rotated : none;
+}
+
 Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs) {
     Failure failure{.code = ErrorCode::unauthorized, .needs = std::string(needs)};
     if (needs.empty()) {
@@ -325,14 +357,14 @@ Failure GatewayAccess::unauthorized(auth::Caller caller, std::string_view needs)
                             : refusal(caller);
         failure.needs = "valid key";
         failure.time = context_.wall_time();
-        if (caller && holder(caller).expires && failure.time >= holder(caller).expires)
-            failure.reason = Incident::Reason::key_expired;
-        if (caller.is_guest()) failure.reason = Incident::Reason::login_required;
-        if (caller.kind == auth::Caller::Kind::bad_token || (caller && holder(caller).account))
-            failure.reason = Incident::Reason::token_invalid;
+        failure.reason = reason_of_refusal(caller);
     } else {
         failure.message = (caller ? holder(caller).name : "a client without a credential") +
                           " lacks the permission \"" + failure.needs + "\"";
+        if (caller && !holder(caller).account &&
+            needs.substr(needs.find(' ') + 1).starts_with(client::kLockPrefix))
+            failure.message += ": to hold locks, the user needs raftbus keys grant " +
+                               holder(caller).name + " --lock PREFIX";
     }
     ++refused_;
     Account& its = account(caller);

@@ -76,6 +76,7 @@ public:
     bool honours(auth::Caller caller) const { return refusal(caller).empty(); }
     const auth::Holder& holder(auth::Caller caller) const { return keys.keyring().holder(caller); }
     std::uint64_t refused() const { return refused_; }
+    std::vector<client::PreviousUse> previous_uses() const;
 
 private:
     struct Account {
@@ -83,7 +84,11 @@ private:
         LogIndex granted;  // the budgets belong to the grant of that entry
         std::uint64_t held = 0, held_bytes = 0;
         std::uint64_t unlogged = 0;  // refusals
-        RAFTBUS_STATE(requests, bytes, lines, granted, held, held_bytes, unlogged);
+        // The last request with a previous key, and the rotation that had replaced that key, or 0.
+        Moment previous_used;
+        std::uint32_t previous_replaced = 0;
+        RAFTBUS_STATE(requests, bytes, lines, granted, held, held_bytes, unlogged, previous_used,
+                      previous_replaced);
     };
     struct Held {
         RequestKey key;
@@ -94,6 +99,7 @@ private:
     };
 
     std::string refusal(auth::Caller caller) const;
+    Incident::Reason reason_of_refusal(auth::Caller caller) const;
     auth::Caller identify(std::string_view credential) const;
     bool admits_guest(const client::Operation& operation) const;
     std::optional<client::Failure> after_change(auth::Caller caller, const auth::Keyring& before);

@@ -31,9 +31,17 @@ std::optional<auth::KeyChange> GatewayKeys::to_propose() const {
     if (!founded() || founding_.nodes.serial > keyring_.nodes().serial)
         return auth::founding_change(founding_);
     const NodeId self = context_.self().node;
+    if (replacement_.has_removed(replaced()))
+        return auth::KeyChange{auth::Action::conclude, to_text(self)};
     if (founding_.endorsed.empty() || keyring_.endorsed(self, founding_.endorsed))
         return std::nullopt;
     return auth::KeyChange{auth::Action::endorse, to_text(self), founding_.endorsed};
+}
+
+// An admin may have cancelled the replacement, so only a confirmed keyring counts.
+NodeId GatewayKeys::replaced() const {
+    const auth::Holder* const invitation = keyring_.redeemed_invitation(context_.self().node);
+    return invitation != nullptr && recent() ? invitation->replaces : NodeId();
 }
 
 auth::Keyring GatewayKeys::on(const KeyringChanged& changed) {
@@ -89,6 +97,7 @@ void GatewayKeys::gossip(NodeId peer) {
 
 void GatewayKeys::tick() {
     ask();
+    replacement_.tick(replaced(), leader_);
     if (++ticks_ % kTicksPerGossip == 0)
         for (const NodeId peer : peers_) gossip(peer);
 }

@@ -2,14 +2,15 @@
 // keys: what a gateway knows of the keyring, and how sure it is.
 //
 // Owns: the copy of the keyring; the newest keys of nodes, be they from the key file, the state or
-// a peer; what the node has to propose from its key file. Takes KeyringChanged, NodeKeys,
-// ReadIndexReply; sends ReadIndex, NodeKeys, KeysInForce. Must not know: requests.
+// a peer; what the node has to propose from its key file or its invitation. Takes KeyringChanged,
+// NodeKeys, ReadIndexReply; sends ReadIndex, NodeKeys, KeysInForce. Must not know: requests.
 #pragma once
 
 #include <set>
 
 #include "actors/context.hpp"
 #include "actors/gateway/auth/confirmations.hpp"
+#include "actors/gateway/auth/replacement.hpp"
 #include "messages/auth/key_files.hpp"
 #include "messages/auth/keyring.hpp"
 
@@ -37,13 +38,14 @@ public:
     bool confirmed_since(ReadNumber number) const {
         return founded() && confirmations_.confirmed() > number;
     }
-    // What the keyring lacks of this node's key file.
+    // What the keyring lacks of this node's key file, or of the last step of its invitation.
     std::optional<auth::KeyChange> to_propose() const;
 
     // Returns the keyring of before.
     auth::Keyring on(const KeyringChanged& changed);
     void on(const NodeKeys& nodes);
     void on(const ReadIndexReply& reply) { confirmations_.answered(reply.read, reply.index); }
+    void on(const MembersChanged& changed) { replacement_.on(changed); }
     void on_applied(LogIndex index) { confirmations_.applied(index); }
     void on_leader(NodeId leader);
     void on_peer_up(NodeId peer);
@@ -53,6 +55,7 @@ public:
     void send_waiting();
 
 private:
+    NodeId replaced() const;
     void ask();
     void gossip(NodeId peer);
     void tell_bus();
@@ -67,7 +70,9 @@ private:
     NodeId leader_;
     std::set<NodeId> peers_;  // that are connected
     std::uint64_t ticks_ = 0;
-    RAFTBUS_STATE(founding_, keyring_, confirmations_, wanted_, leader_, peers_, ticks_);
+    Replacement replacement_{context_};
+    RAFTBUS_STATE(founding_, keyring_, confirmations_, wanted_, leader_, peers_, ticks_,
+                  replacement_);
 };
 
 }  // namespace raftbus

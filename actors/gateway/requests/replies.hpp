@@ -50,6 +50,9 @@ inline std::size_t long_bytes(const client::QueryReply& reply) {
 inline std::size_t long_bytes(const client::BackupReply& reply) {
     return reply.piece.bytes.size();
 }
+inline std::size_t long_bytes(const client::ViewReply& reply) {
+    return reply.piece.records.size();
+}
 template <class Reply>
 std::size_t long_bytes(const Reply&) {
     return 0;

@@ -19,9 +19,8 @@ Incident::Reason WritePacer::bottleneck(Moment now) const {
 // trip. The leader adds nothing for that, because its backlog delays a follower twice: once before
 // the entry, and once before the news of its commit.
 Duration WritePacer::latency_target() const {
-    const Duration most = std::clamp(waiting_timeout_ / 2, kWorkInLog, kLatencyMax);
     const Duration round_trip = leads_ ? Duration::zero() : small_latency_;
-    return std::min(2 * unloaded_latency_ + round_trip + kWorkInLog, most);
+    return std::min(2 * unloaded_latency_ + round_trip + kWorkInLog, kLatencyMax);
 }
 
 // Returns the part of a window that the write takes, in millionths.
@@ -33,8 +32,6 @@ std::uint64_t WritePacer::share_of(const WriteCost& cost) const {
 }
 
 void WritePacer::hold(Write write) {
-    const InFlightRequest& request = *in_flight_.find(write.key);
-    waiting_timeout_ = request.deadline - request.taken;
     waiting_.add(std::move(write), in_flight_);
 }
 

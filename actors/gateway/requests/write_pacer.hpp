@@ -8,7 +8,8 @@
 // Writes beyond a window wait here, and so do the later writes of their connection, which keeps the
 // order. Connections share the windows by cost. A write is refused only if it is too late.
 //
-// Invariants: a waiting write was never proposed. Any write fits if nothing is proposed.
+// Invariants: a waiting write was never proposed. Any write fits if nothing is proposed. A write's
+// timeout decides only whether that write is refused, and never the size of a window.
 // Owns: the windows and the waiting writes. Must not know: what a write does.
 #pragma once
 
@@ -125,18 +126,17 @@ private:
     PaceWindow bytes_{kLeastWindows.bytes, kFirstWindows.bytes};
     PaceWindow lookups_{kLeastWindows.lookups, kFirstWindows.lookups};
     PaceWindow walks_{kLeastWindows.walks, kFirstWindows.walks};
-    Duration unloaded_latency_{};                 // The latency that no smaller window removes.
-    Duration small_latency_{};                    // The same, but measured only with small writes.
-    Duration newest_latency_{};                   // The last batch's latency, up to its target.
-    Duration waiting_timeout_ = 2 * kLatencyMax;  // The timeout of the last write that had to wait.
-    std::uint64_t other_bytes_ = 0;               // All that other nodes have put into the log.
+    Duration unloaded_latency_{};    // The latency that no smaller window removes.
+    Duration small_latency_{};       // The same, but measured only with small writes.
+    Duration newest_latency_{};      // The last batch's latency, up to its target.
+    std::uint64_t other_bytes_ = 0;  // All that other nodes have put into the log.
     ServiceTime time_in_log_;
     Moment last_applied_;
     bool leads_ = false;             // This node is the leader.
     bool commit_dominates_ = false;  // The last batch has mostly waited for its commit.
     RAFTBUS_STATE(waiting_, may_release_, proposed_, sum_, bytes_, lookups_, walks_,
-                  unloaded_latency_, small_latency_, waiting_timeout_, other_bytes_, time_in_log_,
-                  last_applied_, commit_dominates_, newest_latency_, leads_);
+                  unloaded_latency_, small_latency_, other_bytes_, time_in_log_, last_applied_,
+                  commit_dominates_, newest_latency_, leads_);
 };
 
 }  // namespace raftbus

@@ -458,6 +458,16 @@ void Leader::connection_changed(NodeId node, bool connected) {
     hashes_.peer_up(node);
 }
 
+// The peer's replies wait behind the bytes on the link, so nothing counts as lost.
+void Leader::on(const PeerBusy& busy) {
+    const auto found = peers_.find(busy.peer);
+    if (found == peers_.end()) return;
+    PeerProgress& peer = found->second;
+    peer.heard_at(context_.now());
+    if (peer.body) peer.body->still_under_way(context_.now());
+    snapshots_.still_under_way(busy.peer);
+}
+
 // A peer that answers from another data directory does not have what the previous one acknowledged.
 void Leader::answered_with(NodeId node, PeerProgress& peer, std::uint64_t disk) {
     if (peer.disk == disk) return;

@@ -69,6 +69,7 @@ public:
     void state_became_fit() { unfit_ = false; }
     void on(const PeerUp& up) { connection_changed(up.peer, true); }
     void on(const PeerLost& lost) { connection_changed(lost.peer, false); }
+    void on(const PeerBusy& busy);
 
     // Once every heartbeat interval.
     void on_heartbeat_timer();

@@ -19,6 +19,8 @@ constexpr std::uint64_t kHoldLogBytes = 1 << 30;
 constexpr std::uint64_t kDeclinesWithHistory = 2;
 // A peer whose log has had no room for this long is offered a snapshot.
 constexpr Duration kStuckWithoutRoomAfter = 3s;
+// A needless repeat occupies a slow link for so long that a short gap in its signs must cause none.
+constexpr Duration kSlowLinkPatience = 6s;
 
 }  // namespace
 
@@ -105,13 +107,23 @@ void SnapshotSender::connection_changed(NodeId peer, bool connected) {
     rewind(feed->second);
 }
 
+void SnapshotSender::still_under_way(NodeId peer) {
+    const auto feed = feeds_.find(peer);
+    if (feed == feeds_.end() || feed->second.in_flight == 0) return;
+    feed->second.heard = feed->second.progressed = context_.now();
+    feed->second.is_slow = true;
+}
+
 void SnapshotSender::resend_unanswered(LogIndex commit) {
     for (auto& [peer, feed] : feeds_) {
         if (feed.declined && !feed.backoff.pausing(context_.now())) {
             feed.declined = false;
             feed.at_least = std::max(feed.at_least, commit);
         }
-        if (context_.now() - feed.heard < options_.election_timeout_min) continue;
+        const Duration silence = context_.now() - feed.heard;
+        if (silence < options_.election_timeout_min ||
+            (feed.is_slow && silence < kSlowLinkPatience))
+            continue;
         feed.heard = context_.now();
         feed.reading = false;
         rewind(feed);

@@ -43,6 +43,8 @@ public:
     void forget(NodeId peer) { feeds_.erase(peer); }
     // Assumes that what was on the way is lost.
     void connection_changed(NodeId peer, bool connected);
+    // A slow link still carries the pieces, which counts as progress.
+    void still_under_way(NodeId peer);
     // Once every heartbeat interval: what a peer has not answered for some time is sent again.
     // A snapshot that follows a declined one covers `commit`: keys may have been deleted since.
     void resend_unanswered(LogIndex commit);
@@ -74,12 +76,13 @@ private:
         std::uint64_t in_flight = 0;  // pieces
         bool reading = false;
         bool connected = true;
+        bool is_slow = false;  // The bus has reported that its link is slow.
         Moment began;
         Moment heard;
         Moment progressed;            // when it had more than before
         std::uint64_t log_bytes = 0;  // as they were when it began
         RAFTBUS_STATE(at_least, purpose, declined, declines, backoff, snapshot, next, acked,
-                      in_flight, reading, connected, began, heard, progressed, log_bytes);
+                      in_flight, reading, connected, is_slow, began, heard, progressed, log_bytes);
     };
     void add(NodeId peer, LogIndex at_least, Purpose purpose);
     void on_declined(NodeId peer, Feed& feed);

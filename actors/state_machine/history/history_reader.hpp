@@ -43,7 +43,7 @@ public:
             finish(*outcome);
             return done();
         };
-        jobs_.read({
+        jobs_.run({
             .id = id_,
             .token = jobs_.token(),
             .work = std::move(work),

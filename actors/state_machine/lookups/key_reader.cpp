@@ -65,7 +65,7 @@ void KeyReader::start_job(const std::shared_ptr<KeySet>& set) {
     const auto thread = static_cast<JobId>(unused - threads_.begin());
     *unused = job;
     ++running_;
-    jobs_.read({
+    jobs_.run({
         .id = first_job_ + thread,
         .token = jobs_.token(),
         .work = [job] { job->damage = damage_in([&] { job->lookup->run(); }); },

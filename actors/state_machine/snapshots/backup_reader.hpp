@@ -20,8 +20,7 @@ class BackupReader {
 public:
     BackupReader(Context& context, TimerTable& timers, StateJobs& jobs, KvSnapshots& state)
         : context_(context),
-          snapshot_(context, timers, jobs, state,
-                    {state_job::kMakeBackup, state_job::kReadBackup, state_timer::kBackupIdle}) {}
+          snapshot_(context, timers, jobs, state, {state_job::kBackup, state_timer::kBackupIdle}) {}
 
     // Answers now, or keeps the request until it can.
     void on(const ReadBackup& read, const Envelope& envelope);

@@ -21,18 +21,34 @@ OpenSnapshot::OpenSnapshot(Context& context, TimerTable& timers, StateJobs& jobs
 void OpenSnapshot::make(const SnapshotOptions& options, std::function<void(Made)> done) {
     CHECK(!making(), "one snapshot at a time");
     of_current_state_ = true;
+    close();
     making_ = std::make_shared<Job>();
-    auto work = [job = making_, old = std::exchange(snapshot_, nullptr),
-                 make = state_.begin_snapshot(options)]() mutable {
-        old.reset();  // Its files have to go before the next one's are made.
-        job->run([&] { job->made = make(); });
+    auto work = [job = making_, set_aside = state_.begin_snapshot(options)] {
+        job->run([&] { job->complete = set_aside(); });
+    };
+    auto end = [this, done = std::move(done)] {
+        complete(done);
+        return JobOutcome();
+    };
+    jobs_.run({
+        .id = state_job::kCheckpoint,
+        .token = StateToken::none(),
+        .work = std::move(work),
+        .done = std::move(end),
+    });
+}
+
+void OpenSnapshot::complete(std::function<void(Made)> done) {
+    auto work = [job = making_] {
+        if (const SnapshotJob rest = std::exchange(job->complete, nullptr))
+            job->run([&] { job->made = rest(); });
     };
     auto end = [this, job = making_, done = std::move(done)] {
         done(finish_making());
         return job->outcome();
     };
     jobs_.run({
-        .id = means_.make_job,
+        .id = means_.job,
         .token = StateToken::none(),
         .work = std::move(work),
         .done = std::move(end),
@@ -64,7 +80,7 @@ void OpenSnapshot::read(std::uint64_t offset, std::uint64_t bytes_max,
         return job->outcome();
     };
     jobs_.run({
-        .id = means_.read_job,
+        .id = means_.job,
         .token = StateToken::none(),
         .work = std::move(work),
         .done = std::move(end),
@@ -92,7 +108,7 @@ std::shared_ptr<OpenSnapshot::Job> OpenSnapshot::finish(std::shared_ptr<Job>& un
 void OpenSnapshot::close() {
     if (!snapshot_) return;
     auto work = [old = std::exchange(snapshot_, nullptr)]() mutable { old.reset(); };
-    jobs_.run({.id = state_job::kLeftovers, .token = StateToken::none(), .work = std::move(work)});
+    jobs_.run({.id = means_.job, .token = StateToken::none(), .work = std::move(work)});
 }
 
 void OpenSnapshot::drop() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // open_snapshot: a snapshot of the flushed state that is being read, for a peer or for a backup.
 //
-// Owns: the snapshot and its name; the two background jobs that make it and read a piece of it; the
+// Owns: the snapshot and its name; the background jobs that make it and read a piece of it; the
 // timer that closes it when it is no longer read. Must not know: who reads it.
 #pragma once
 
@@ -20,10 +20,9 @@ namespace raftbus {
 
 class OpenSnapshot {
 public:
-    // Nothing else uses the two jobs and the timer.
+    // Nothing else uses the optional job and the timer.
     struct Means {
-        JobId make_job;
-        JobId read_job;
+        JobId job;
         TimerId idle_timer;
     };
     enum class Made : std::uint8_t { done, no_room, damaged };
@@ -63,6 +62,7 @@ public:
 private:
     // Shared with the thread that works on it, but for `dropped`.
     struct Job {
+        SnapshotJob complete;
         std::shared_ptr<Snapshot> made;
         Piece piece;
         std::string damage;
@@ -77,6 +77,7 @@ private:
             damage = damage_in([&] { history_damage = history_damage_in(work); });
         }
     };
+    void complete(std::function<void(Made)> done);
     Made finish_making();
     std::optional<Piece> finish_reading();
     std::shared_ptr<Job> finish(std::shared_ptr<Job>& under_way);

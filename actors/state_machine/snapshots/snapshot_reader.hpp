@@ -21,9 +21,8 @@ public:
     SnapshotReader(Context& context, TimerTable& timers, StateJobs& jobs, KvSnapshots& state)
         : context_(context),
           state_(state),
-          snapshot_(
-              context, timers, jobs, state,
-              {state_job::kMakeSnapshot, state_job::kReadSnapshot, state_timer::kSnapshotIdle}) {}
+          snapshot_(context, timers, jobs, state,
+                    {state_job::kSnapshot, state_timer::kSnapshotIdle}) {}
 
     void on(const ReadSnapshot& read);
     // The state is damaged: drops the snapshot and the requests. The leader asks again.

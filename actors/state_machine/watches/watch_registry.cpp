@@ -63,10 +63,18 @@ WatchRegistry::News WatchRegistry::add(const Watch& watch, LogIndex applied, Log
     if (from > applied.next() && !watch.checked) return refuse(applied.next(), WatchEnd::ahead);
     known_from = std::max(floor, std::min(known_from, history_from(watched_key(watch), applied)));
     const bool has_past = from < (quiet_from ? quiet_from : applied.next());
-    // Revisions have gaps, so the compacted ones may have had no change. The history can tell.
-    const bool may_be_in_gap = from < floor && history_from({"", true}, applied) <= from;
+    const auto end_of_skip = [&](LogIndex first, LogIndex last) {
+        return history_ ? history_->skipped().end_of_overlap(first, last) : LogIndex();
+    };
+    // Revisions have gaps, so the compacted ones may have had no change. The history can tell,
+    // unless a move has skipped revisions: those stand for the unknown changes of its source.
+    const bool may_be_in_gap =
+        from < floor && history_from({"", true}, applied) <= from && !end_of_skip(from, floor);
     if (has_past && from < known_from && !may_be_in_gap)
         return refuse(known_from, WatchEnd::compacted);
+    if (const LogIndex end = end_of_skip(from.previous(), from.previous());
+        from < end && from != floor)
+        return refuse(end, WatchEnd::compacted);
     State& state = watches_[watch.watch];
     state.key = watched_key(watch);
     state.with_version = watch.with_version;
@@ -364,9 +372,12 @@ std::vector<WatchNumber> WatchRegistry::close_followers(WatchNumber first, PastS
 }
 
 HistoryPiece WatchRegistry::piece_from(const LogRead& read, const OutcomeNotes& notes,
-                                       LogIndex applied) const {
+                                       LogIndex applied) {
     CHECK(reading_ && reading_->request.source == PastSource::log, "the log was asked");
     if (reading_->stale) return {};  // Those batches do not belong to these notes.
+    for (const Batch& batch : read.batches)
+        if (batch.header.kind == BatchKind::tick && batch.header.count > 1)
+            forget_readers_within(batch.header);
     // Only the history has versions and previous values, so the piece ends where a reader can get
     // them.
     LogIndex until = applied.next();
@@ -378,6 +389,17 @@ HistoryPiece WatchRegistry::piece_from(const LogRead& read, const OutcomeNotes& 
     const PastRequest& request = reading_->request;
     return piece_from_log(read, notes,
                           {request.from, request.wanted, applied, until, past_bytes_max_});
+}
+
+// A watch that resumes after a skipped revision has that revision from the source of a move.
+void WatchRegistry::forget_readers_within(const BatchHeader& skip) {
+    for (const WatchNumber number : reading_->readers) {
+        const auto at = watches_.find(number);
+        if (at == watches_.end()) continue;
+        const LogIndex from = at->second.cursor.revision();
+        if (skip.first < from && from < skip.last() && from != at->second.floor)
+            forgotten_[number] = skip.last().previous();
+    }
 }
 
 WatchRegistry::News WatchRegistry::read(const HistoryPiece& piece, LogIndex applied) {

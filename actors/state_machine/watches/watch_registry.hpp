@@ -90,7 +90,7 @@ public:
     // Returns true if begin_read() has a watch to serve.
     bool has_turns() const;
     // Converts the result of a read of the log. Batches beyond `applied` are ignored.
-    HistoryPiece piece_from(const LogRead& read, const OutcomeNotes& notes, LogIndex applied) const;
+    HistoryPiece piece_from(const LogRead& read, const OutcomeNotes& notes, LogIndex applied);
     // Ends the read, and serves those of its readers whose next change is in the piece.
     News read(const HistoryPiece& piece, LogIndex applied);
     // The result is useless: the same is read again.
@@ -164,6 +164,7 @@ private:
     std::uint32_t add_event(WatchEvent event);
     void share(WatchNumber number, State& state, std::uint32_t event);
     void check_floors(const HistoryPiece& piece, const std::vector<WatchNumber>& readers);
+    void forget_readers_within(const BatchHeader& skip);
     void end_forgotten(LogIndex applied, News& news);
     void return_to_the_past(WatchNumber number, State& state, WatchShare& share);
     std::vector<WatchNumber> take_readers(const Reading& reading, const HistoryPiece& piece,

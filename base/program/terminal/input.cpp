@@ -97,10 +97,17 @@ ScriptInput::~ScriptInput() {
 
 std::optional<std::string> ScriptInput::next_line() {
     throw_if_interrupted();
-    std::istream script(&buffer_);
-    script.exceptions(std::ios::badbit);
+    // The largest request has 16 MiB, and an escape has four characters.
+    constexpr std::size_t kScriptLineBytesMax = 64 << 20;
+    constexpr int kEnd = std::char_traits<char>::eof();
+    if (buffer_.sgetc() == kEnd) return std::nullopt;
     std::string line;
-    if (!std::getline(script, line)) return std::nullopt;
+    for (int c = buffer_.sbumpc(); c != kEnd && c != '\n'; c = buffer_.sbumpc()) {
+        if (line.size() == kScriptLineBytesMax)
+            throw Failure(Exit::refused, "a line of the script is longer than 64 MiB",
+                          "write one command on each line, and pass a large value with --file");
+        line += static_cast<char>(c);
+    }
     if (line.ends_with('\r')) line.pop_back();
     return line;
 }

@@ -22,11 +22,10 @@ constexpr auto kPause = 50ms;
 constexpr auto kTurnEvery = 20ms;
 constexpr auto kPatience = 30s;
 
-std::vector<std::string> preferred_first(const Client& client) {
-    std::vector<std::string> endpoints = client.endpoints();
-    std::rotate(endpoints.begin(), std::ranges::find(endpoints, client.preferred()),
-                endpoints.end());
-    return endpoints;
+core::Cluster preferred_first(const Client& client) {
+    core::Cluster cluster = Core::cluster_of(client);
+    std::ranges::rotate(cluster.seeds, std::ranges::find(cluster.seeds, client.preferred()));
+    return cluster;
 }
 
 }  // namespace
@@ -45,7 +44,7 @@ struct BulkWriter::Write {
 BulkWriter::BulkWriter(Client& client, std::uint64_t window)
     : client_(client),
       window_(std::clamp<std::uint64_t>(window, 1, kWindowMax)),
-      core_(std::make_unique<Core>(preferred_first(client), link_rules(client))),
+      core_(std::make_unique<Core>(preferred_first(client))),
       progressed_at_(Clock::now()) {}
 
 BulkWriter::~BulkWriter() = default;

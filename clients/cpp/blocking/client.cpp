@@ -7,9 +7,11 @@
 #include <list>
 
 #include "base/duration.hpp"
+#include "base/os/thread_limit.hpp"
 #include "base/program/display.hpp"
 #include "clients/cpp/blocking/core.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "clients/cpp/core/watch.hpp"
 #include "messages/protocol/errors.hpp"
 
 namespace raftbus::blocking {
@@ -74,7 +76,7 @@ private:
 }  // namespace
 
 SharedContext started_context() {
-    auto context = std::make_shared<zmq::context_t>();
+    auto context = std::make_shared<zmq::context_t>(make_zmq_context());
     zmq::socket_t(*context, zmq::socket_type::pair).close();
     return context;
 }
@@ -83,11 +85,39 @@ Client::Client(std::vector<std::string> endpoints, std::chrono::microseconds tim
                auth::ClientKey key, SharedContext context)
     : endpoints_(std::move(endpoints)),
       timeout_(timeout),
-      key_(std::move(key)),
       context_(std::move(context)),
-      core_(std::make_unique<Core>(endpoints_, link_rules(*this))) {}
+      core_(
+          std::make_unique<Core>(core::Cluster{endpoints_, link_rules(std::move(key), context_)})) {
+}
+
+Client::Client(const Client& like, std::chrono::microseconds timeout)
+    : endpoints_(like.endpoints_),
+      timeout_(timeout),
+      context_(like.context_),
+      core_(std::make_unique<Core>(Core::cluster_of(like))) {}
 
 Client::~Client() = default;
+
+void Client::follow_cluster(const std::string& key_path) {
+    key_path_ = key_path;
+    core::Cluster cluster = Core::cluster_of(*this);
+    cluster.rules.identifies = true;
+    if (!key_path.empty())
+        cluster.key_file = std::make_shared<core::ClientKeyFile>(key_path, key());
+    core_ = std::make_unique<Core>(std::move(cluster));
+}
+
+void Client::await_new_key() {
+    const Moment end = steady_now() + 1s;
+    while (core_->nodes.has_new_key() && steady_now() < end) {
+        core_->loop.turn({});  // The rotation checks its trial at once.
+        turn(core_->loop, 20ms);
+    }
+}
+
+const auth::ClientKey& Client::key() const {
+    return core_->nodes.cluster().rules.key;
+}
 
 const std::string& Client::preferred() const {
     return core_->nodes.preferred();
@@ -103,6 +133,7 @@ Reply Client::call(NativeRequest request, Effect effect) {
 
 Reply Client::reply_from(Fate fate, Effect effect) const {
     if (fate.body.empty()) throw_unanswered(fate, effect);
+    if (fate.last.endpoint.empty()) fate.last.endpoint = preferred();  // It has refused STATUS.
     Reply reply{std::move(fate.body), fate.last.endpoint, fate.last.took, effect};
     if (fate.last.for_session && reply.error() == ErrorCode::timeout)
         throw Failure(Exit::not_executed,
@@ -176,10 +207,10 @@ void Client::throw_unanswered(const Fate& fate, Effect effect) const {
 std::vector<Answer> Client::ask_each(const std::vector<std::string>& endpoints,
                                      NativeRequest request, std::chrono::microseconds timeout) {
     core::Loop loop;
-    const core::LinkRules rules = link_rules(*this);
+    const core::LinkRules rules = link_rules(key(), context_);
     std::list<Question> questions;
     for (const std::string& endpoint : endpoints) questions.emplace_back(loop, rules, endpoint);
-    const Moment began = steady_now();  // lookups do not count for the timeout
+    const Moment began = steady_now();
     request.add(Field::timeout_ms, core::to_ms(timeout));
     for (Duration left = timeout; left > 0s; left = began + timeout - steady_now()) {
         bool hoping = false;
@@ -203,6 +234,11 @@ void throw_no_node(const std::string& tried, bool about_keys) {
     if (about_keys)
         throw Failure(Exit::unauthorized, "authentication failed: " + tried, kAdviceAboutKeys);
     throw Failure(Exit::unreachable, "no node is reachable: " + tried, advice_when_unreachable());
+}
+
+bool is_temporary(const Failure& failure) {
+    const auto* refused = dynamic_cast<const Refused*>(&failure);
+    return failure.transient() || (refused != nullptr && refused->curable);
 }
 
 Exit exit_of(const Value& reply) {
@@ -260,7 +296,7 @@ const Reply& succeeded(const Reply& reply) {
     const std::string message =
         fmt::format("{}: {}", reply.error_name(), escaped(reply.body[Field::message].text()));
     throw Refused({exit_of(reply.body), message, advice_for(reply.body, reply.effect)},
-                  reply.error());
+                  reply.error(), core::patience_with(reply.body[Field::reason].text()) > 0s);
 }
 
 }  // namespace raftbus::blocking

@@ -32,10 +32,11 @@ using program::Failure;  // The client library has another type of this name.
 // The cluster has refused a request.
 class Refused : public Failure {
 public:
-    Refused(Failure failure, std::optional<ErrorCode> error)
-        : Failure(std::move(failure)), error(error) {}
+    Refused(Failure failure, std::optional<ErrorCode> error, bool curable = false)
+        : Failure(std::move(failure)), error(error), curable(curable) {}
 
     std::optional<ErrorCode> error;
+    bool curable;  // The credential is suspended, expired or rotated, which an operator can end.
 };
 
 struct Core;
@@ -85,7 +86,16 @@ public:
     // `endpoints` as tcp://host:port, at least one.
     Client(std::vector<std::string> endpoints, std::chrono::microseconds timeout,
            auth::ClientKey key = {}, SharedContext context = std::make_shared<zmq::context_t>());
+    // Connects anew to the cluster that `like` follows. Both clients must stay in one thread.
+    Client(const Client& like, std::chrono::microseconds timeout);
     ~Client();
+
+    // Prepares a client that lives long, before its first call. It then stays with its cluster or
+    // moves to a successor, and reads its key file again, as the libraries do. `key_path` is empty
+    // without a key.
+    void follow_cluster(const std::string& key_path);
+    // Waits briefly for the trial of a replaced key file. An idle client does not look at the file.
+    void await_new_key();
 
     // Sends a request, to which it adds the id, timeout and session. Returns the reply, which
     // may be a refusal. Throws Failure: unreachable, unknown (no reply in time, or the connection
@@ -116,10 +126,13 @@ public:
     // The endpoint that is asked first: the last that answered.
     const std::string& preferred() const;
     std::chrono::microseconds timeout() const { return timeout_; }
-    const auth::ClientKey& key() const { return key_; }
+    const auth::ClientKey& key() const;
+    // Returns the path that follow_cluster() has got.
+    const std::string& key_path() const { return key_path_; }
     const SharedContext& context() const { return context_; }
 
 private:
+    friend struct Core;
     friend class HeldLock;  // It sends its requests through this client's core.
     struct Fate;
     Reply reply_from(Fate fate, Effect effect) const;
@@ -128,8 +141,8 @@ private:
 
     std::vector<std::string> endpoints_;
     std::chrono::microseconds timeout_;
-    auth::ClientKey key_;
     SharedContext context_;
+    std::string key_path_;
     std::unique_ptr<Core> core_;
     CallObserver* observer_ = nullptr;
     std::function<void()> on_write_;
@@ -142,6 +155,8 @@ inline constexpr std::size_t kMessageBytesMax = 16 << 20;
 // `tried` names each endpoint, and why it is of no use.
 [[noreturn]] void throw_no_node(const std::string& tried, bool about_keys);
 
+// Whether a command that runs in the background should report this failure and try again.
+bool is_temporary(const Failure& failure);
 // The exit code for a refusal.
 Exit exit_of(const Value& reply);
 // Returns the reply if it is a success, and throws the Failure for a refusal.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "clients/cpp/blocking/core.hpp"
 
-#include <map>
-
 #include "base/program/interrupt.hpp"
 
 namespace raftbus::blocking {
@@ -10,30 +8,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kNamePatience = 1s;
-constexpr Duration kAskNameAgain = 10s;  // after a failed lookup
-constexpr Duration kTurnMax = 100ms;     // a signal just before a wait is noticed only after it
-
-// A name is looked up once, and again after a while if it was unknown. So `top` and the shell go on
-// when a name server stops.
-Resolved resolve_once(const std::string& host) {
-    struct KnownName {
-        Resolved resolved;
-        Moment asked;
-    };
-    thread_local std::map<std::string, KnownName> known;
-    const auto [found, fresh] = known.try_emplace(host);
-    KnownName& name = found->second;
-    if (fresh || (name.resolved.addresses.empty() && steady_now() - name.asked > kAskNameAgain))
-        name = {resolve_within(host, kNamePatience), steady_now()};
-    return name.resolved;
-}
+constexpr Duration kTurnMax = 100ms;  // a signal just before a wait is noticed only after it
 
 }  // namespace
 
-core::LinkRules link_rules(const Client& like) {
+core::LinkRules link_rules(auth::ClientKey key, SharedContext context) {
+    // All clients share the answers, so `top` goes on when a name server stops.
+    static const auto names = std::make_shared<core::KnownNames>();
     return {
-        .context = like.context(), .key = like.key(), .standing = false, .resolve = resolve_once};
+        .context = std::move(context), .key = std::move(key), .standing = false, .names = names};
 }
 
 void Core::throw_unreachable() {

@@ -2,7 +2,7 @@
 // core: the core of libraftbus as the command uses it: in the caller's thread, which turns the loop
 // while it waits, and with a connection only where one is needed.
 //
-// Owns: these rules, and the addresses of host names. Only the sources of client/ include it, since
+// Owns: these rules. Only the sources of client/ include it, since
 // the library's types have the names of a node's.
 #pragma once
 
@@ -13,12 +13,14 @@ namespace raftbus::blocking {
 
 namespace core = v1::detail;
 
-core::LinkRules link_rules(const Client& like);
+core::LinkRules link_rules(auth::ClientKey key, SharedContext context);
 
 struct Core {
-    // The first of `endpoints` is asked first.
-    Core(std::vector<std::string> endpoints, core::LinkRules rules)
-        : nodes(loop, {std::move(endpoints), std::move(rules)}), calls(loop, nodes) {}
+    // The first of the seeds is asked first.
+    explicit Core(core::Cluster cluster) : nodes(loop, std::move(cluster)), calls(loop, nodes) {}
+
+    // Returns the settings for further connections to the client's cluster.
+    static core::Cluster cluster_of(const Client& client) { return client.core_->nodes.cluster(); }
 
     // Throws the Failure for nodes that cannot be reached, or that disagree about keys.
     [[noreturn]] void throw_unreachable();

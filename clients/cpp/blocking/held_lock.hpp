@@ -6,6 +6,7 @@
 
 #include "base/types.hpp"
 #include "clients/cpp/blocking/client.hpp"
+#include "clients/cpp/core/lock_layout.hpp"
 
 namespace raftbus::blocking {
 
@@ -14,14 +15,18 @@ class HeldLock {
 public:
     // Sends nothing yet. Without `ttl`, the lock outlasts a failover of this cluster. `wait` limits
     // the wait for another holder; nullopt means no limit.
-    HeldLock(Client& client, const std::string& name, std::optional<Duration> ttl,
+    HeldLock(Client& client, const std::string& name, LockMode mode, std::optional<Duration> ttl,
              std::optional<Duration> wait);
     ~HeldLock();
 
-    // Returns false if another holder has the lock until the wait is over. Calls `on_held` whenever
-    // an attempt has found another holder. Throws Failure, after which the lock may have been
-    // taken.
-    bool acquire(const std::function<void()>& on_held);
+    // Returns false if the lock is unavailable until the wait is over. Calls `on_waiting` whenever
+    // a wait begins. Throws Failure. Unless the result is true, see may_have_keys().
+    bool acquire(const std::function<void()>& on_waiting);
+    // Returns true if release() is needed, because the lock or a place in its queue may be taken.
+    bool may_have_keys() const;
+    // Returns why the lock was last found unavailable, as a predicate such as "is held by …". The
+    // text can contain any bytes.
+    std::string obstacle() const;
     // Handles renewals for at most that long, or until the descriptor is readable or a signal
     // comes.
     void keep(Duration at_most, int descriptor);
@@ -30,17 +35,16 @@ public:
         not_held,  // The key was gone or had another holder.
         failed,    // The lock is left to expire.
     };
-    // Ends the renewals, and tries to release the lock.
+    // Ends the renewals, and tries to release the lock or to leave its queue.
     Release release();
 
-    const std::string& key() const;
-    // Returns zero if no attempt to take the lock has begun.
+    // Returns zero if no write has begun.
     Duration ttl() const;
     // The fencing token is greater than that of every earlier holder.
     std::uint64_t token() const;
     // The lock is held at least until then, unless it was removed.
     Moment certain_until() const;
-    // True if the lock's key was deleted or replaced.
+    // True if the lock's key was deleted or replaced, or the cluster was restored or recovered.
     bool removed() const;
 
 private:

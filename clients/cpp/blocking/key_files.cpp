@@ -38,6 +38,7 @@ SecretFile::SecretFile(std::string path, std::string_view text, Existing existin
             Exit::refused, path_ + " already exists",
             "choose another path; overwriting a key file would destroy its credential");
     if (exists) path_ = std::filesystem::canonical(path_);
+    if (existing == Existing::superseded) discard();
     const posix::Fd fd(
         ::open(draft().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
     if (!fd) {

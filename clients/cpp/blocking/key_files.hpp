@@ -16,7 +16,8 @@ auth::NodeKeyFile keys_of_node(const std::string& path, NodeId node);
 // key, so that no crash loses a key that is in force.
 class SecretFile {
 public:
-    enum class Existing { refused, replaced };
+    // `superseded` also replaces the draft of an interrupted attempt.
+    enum class Existing { refused, replaced, superseded };
     SecretFile(std::string path, std::string_view text, Existing existing);
 
     std::string draft() const { return path_ + ".new"; }

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/program/display.hpp"
+#include "clients/cpp/core/cluster_identity.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/protocol/field.hpp"
 
@@ -14,13 +15,6 @@ namespace raftbus::blocking {
 namespace {
 
 using Answers = std::map<std::string, Answer>;  // by endpoint
-
-void ask_status(Client& client, const std::vector<std::string>& endpoints, Answers& answers,
-                std::chrono::microseconds patience) {
-    for (Answer& answer : client.ask_each(endpoints, client::Status{}, patience)) {
-        answers[answer.endpoint] = std::move(answer);
-    }
-}
 
 bool answered(const Answer& answer) {
     return answer.reply && answer.reply->ok();
@@ -85,25 +79,46 @@ bool runs_without_client_port(std::uint64_t node, const Answers& answers) {
                              answers, [](const auto& one) { return one.second.unauthorized; }));
 }
 
-}  // namespace
-
-std::string NodeView::trace() const {
-    if (!status) return {};
-    return reachable((*status)[Field::trace].text(), client);
+// Returns the latest successor among the answers if `cluster` has no leader, and otherwise
+// `cluster`.
+std::string cluster_to_follow(const std::vector<Answer>& answers, const std::string& cluster) {
+    std::string_view latest = cluster;
+    std::size_t generation = 0;
+    for (const Answer& answer : answers) {
+        if (!answered(answer)) continue;
+        const Value& status = answer.reply->body;
+        const std::string_view id = v1::detail::cluster_id_in(status);
+        if (id == cluster && status[Field::leader].number() != 0) return cluster;
+        const Value::List& predecessors = status[Field::predecessors].list();
+        if (predecessors.size() > generation &&
+            std::ranges::contains(predecessors, cluster, &Value::text)) {
+            generation = predecessors.size();
+            latest = id;
+        }
+    }
+    return std::string(latest);
 }
 
-std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience) {
+std::vector<NodeView> survey_of(std::string& cluster, Client& client,
+                                std::chrono::microseconds patience, std::string* mixture) {
     Answers answers;
-    ask_status(client, client.endpoints(), answers, patience);
+    const auto ask = [&](const std::vector<std::string>& endpoints,
+                         std::chrono::microseconds time) {
+        std::vector<Answer> got = client.ask_each(endpoints, client::Status{}, time);
+        if (endpoints == client.endpoints()) cluster = cluster_to_follow(got, cluster);
+        std::string strangers = exclude_strangers(got, cluster);
+        for (Answer& answer : got) answers[answer.endpoint] = std::move(answer);
+        return strangers;
+    };
+    std::string listed_strangers = ask(client.endpoints(), patience);
     // Nodes that hang are not waited for long, unless no node answers at all.
     const auto some = [&] {
         return std::ranges::any_of(answers, [](const auto& one) { return answered(one.second); });
     };
     if (!some() && patience < client.timeout())
-        ask_status(client, client.endpoints(), answers, client.timeout());
-    if (const auto rest = unasked_members(answers); !rest.empty()) {
-        ask_status(client, rest, answers, patience);
-    }
+        listed_strangers = ask(client.endpoints(), client.timeout());
+    if (mixture != nullptr) *mixture = std::move(listed_strangers);
+    if (const auto rest = unasked_members(answers); !rest.empty()) ask(rest, patience);
     if (!some()) throw_nobody(answers);
     std::map<std::uint64_t, NodeView> views;
     for (const Value& member : members_of(answers)) {
@@ -140,6 +155,49 @@ std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience)
     std::vector<NodeView> list;
     for (auto& [node, view] : views) list.push_back(std::move(view));
     return list;
+}
+
+}  // namespace
+
+std::string NodeView::trace() const {
+    if (!status) return {};
+    return reachable((*status)[Field::trace].text(), client);
+}
+
+std::string exclude_strangers(std::vector<Answer>& answers, std::string& cluster) {
+    const auto id_in = [](const Answer& answer) {
+        return answered(answer) ? v1::detail::cluster_id_in(answer.reply->body)
+                                : std::string_view();
+    };
+    if (cluster.empty() && !answers.empty()) {
+        std::vector<std::string_view> reported(answers.size());
+        std::ranges::transform(answers, reported.begin(), id_in);
+        v1::detail::ClusterIdentity identity;
+        identity.choose(reported, /*awaits_more=*/false);
+        cluster = identity.id();
+    }
+    std::string strangers;
+    for (Answer& answer : answers) {
+        if (id_in(answer).empty() || id_in(answer) == cluster) continue;
+        const std::string other = escaped(id_in(answer));
+        strangers += fmt::format(", but {} belongs to {}", short_form(answer.endpoint), other);
+        answer.reason = fmt::format("the node belongs to another cluster, {}, not to {}", other,
+                                    escaped(cluster));
+        answer.reply.reset();
+    }
+    if (strangers.empty()) return {};
+    return "the endpoints lead to more than one cluster: this is " + escaped(cluster) + strangers;
+}
+
+std::vector<NodeView> survey(Client& client, std::chrono::microseconds patience,
+                             std::string* mixture) {
+    std::string cluster;
+    return survey_of(cluster, client, patience, mixture);
+}
+
+std::vector<NodeView> survey_again(Client& client, std::chrono::microseconds patience,
+                                   std::string& cluster) {
+    return survey_of(cluster, client, patience, nullptr);
 }
 
 }  // namespace raftbus::blocking

@@ -21,9 +21,9 @@ constexpr auto kWatchSilence = 4s;  // then another node is asked
 // Behind a proxy, only this tells a node that the client is gone.
 constexpr std::uint64_t kKeepaliveMs = 15'000;
 
-core::LinkRules paced(core::LinkRules rules) {
-    rules.paced = true;
-    return rules;
+core::Cluster paced(core::Cluster cluster) {
+    cluster.rules.paced = true;
+    return cluster;
 }
 
 core::Body request_for(const WatchTarget& target) {
@@ -55,7 +55,7 @@ public:
     Reader(const Client& client, WatchTarget target, std::function<void(std::string_view)> note)
         : target_(std::move(target)),
           note_(std::move(note)),
-          core_(client.endpoints(), paced(link_rules(client))),
+          core_(paced(Core::cluster_of(client))),
           watch_(core_.loop, core_.nodes, *this, request_for(target_),
                  {target_.from, target_.from_part, target_.incarnation}, client.timeout(),
                  kWatchSilence) {
@@ -95,7 +95,7 @@ private:
 
     void on_left(core::Link& link, const v1::Failure& why, bool was_watching) override {
         left_ = fmt::format("{} ({})", short_form(link.endpoint()),
-                            !why.reply.empty() ? why.message
+                            !why.reply.empty() ? escaped(why.message)
                             : link.up()        ? "the node does not respond"
                                                : link.trouble().reason);
         if (was_watching) note_("resuming on another node: " + left_);

@@ -222,6 +222,9 @@ void Calls::attempt(Pending& call) {
 }
 
 void Calls::await_link(Pending& call) {
+    if (const auto refusal = nodes_.refusal(call.request.at);
+        refusal && !nodes_.expects_new_key(*refusal))
+        return give_up(call, *refusal);
     const Duration left = time_left(call);
     if (left > 0s && !nodes_.exhausted(call.search))
         return call.timer.await_news(std::min(left, kNextNodeAfter),
@@ -345,7 +348,8 @@ bool Calls::may_repeat(Pending& call, const Failure& failure) {
         if (session_ == std::exchange(call.session, 0)) session_ = 0;
         return !call.doubtful;  // the next session would not know of the earlier attempt
     }
-    return is_passing(failure) && (call.request.kind != Request::Kind::once || !call.doubtful);
+    const bool passing = is_passing(failure) || nodes_.expects_new_key(failure);
+    return passing && (call.request.kind != Request::Kind::once || !call.doubtful);
 }
 
 void Calls::finish(Pending& call, Outcome<Reply>&& outcome) {

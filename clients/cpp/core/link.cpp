@@ -8,6 +8,7 @@
 
 #include "base/endpoint.hpp"
 #include "base/os/monitor.hpp"
+#include "clients/cpp/core/cluster_identity.hpp"
 #include "clients/cpp/core/own_name.hpp"
 #include "messages/auth/curve.hpp"
 
@@ -17,8 +18,8 @@ namespace {
 constexpr Duration kStatusEvery = 1s;      // it also keeps the link's watches alive
 constexpr Duration kDelayedAfter = 500ms;  // less than the time for a first attempt
 constexpr Duration kReconnectAfter = 100ms, kResolveAfter = 500ms;
-constexpr Duration kConnectPatience = 2s;      // of a standing link; others wait for their callers
-constexpr Duration kHandshakePatience = 1s;    // of those others
+constexpr Duration kConnectPatience = 2s;
+constexpr Duration kHandshakePatience = 1s;    // of a link that is not standing
 constexpr Duration kNextAddressAfter = 500ms;  // if the name has another address to try
 constexpr int kPingMs = 500, kPingTimeoutMs = 2000;
 constexpr int kReconnectMs = 600'000;  // of libzmq, in effect never: a failed socket is replaced
@@ -32,6 +33,7 @@ constexpr int kEvents = ZMQ_EVENT_CONNECT_DELAYED | ZMQ_EVENT_CONNECTED | ZMQ_EV
                         ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
 
 constexpr const char* kBroke = "the connection broke";
+constexpr const char* kUnresolved = "the host name cannot be resolved";
 constexpr const char* kHangsUp =
     "the server closed the connection; the address may be a node's trace port or HTTP port";
 
@@ -93,24 +95,22 @@ void Exchange::give_up() {
     deliver(Failure{Code::timeout, "no answer from " + link_->endpoint(), Executed::unknown});
 }
 
-Link::Link(Loop& loop, const LinkRules& rules, std::string endpoint,
-           std::function<void(Link&)> on_status)
+Link::Link(Loop& loop, const LinkRules& rules, std::string endpoint, Observer observer)
     : loop_(loop),
       rules_(rules),
       endpoint_(std::move(endpoint)),
-      on_status_(std::move(on_status)),
+      observer_(std::move(observer)),
       asking_(loop, Exchange::Replies::one,
               [this](const Outcome<Reply>& reply) { this->on_status(reply); }),
       next_(loop),
       soon_(loop),
-      delayed_(loop) {
+      polling_(loop) {
     if (local()) state_ = State::up;
     if (rules_.standing) next_.start({}, [this] { connect(); });
 }
 
 Link::~Link() {
     disconnect();
-    if (resolver_) loop_.remove_reader(resolver_->source().fd());
 }
 
 void Link::open() {
@@ -118,10 +118,17 @@ void Link::open() {
     connect();
 }
 
+void Link::reconnect() {
+    if (down() || !endpoint_.starts_with("tcp://")) return;
+    disconnect();
+    if (host_) host_->end_round();
+    connect();
+}
+
 // A node hangs up without a word on a key that it cannot use, so its greeting has to tell why.
 const Trouble& Link::trouble() {
-    if (!std::exchange(keys_suspected_, false)) return trouble_;
-    const std::string mechanism = mechanism_at(address_);
+    if (suspect_.empty()) return trouble_;
+    const std::string mechanism = mechanism_at(std::exchange(suspect_, {}));
     if (mechanism == "NULL" && rules_.key)
         trouble_ = {"the node runs without authentication, but this client has a key file", true};
     if (mechanism == "CURVE")
@@ -193,30 +200,26 @@ void Link::connect() try {
         address_ = endpoint_;
         return open_socket();
     }
-    if (!addresses_.empty()) {
-        address_ = Endpoint{addresses_.front(), parsed->port}.text();
-        addresses_.erase(addresses_.begin());
-        return open_socket();
+    if (!host_) {
+        host_.emplace(loop_, rules_.names, parsed->host);
+        trouble_ = {kUnresolved};  // in case the name server is silent
     }
-    if (rules_.resolve) return on_resolved(rules_.resolve(parsed->host));
-    if (!resolver_) {
-        resolver_.emplace([this] {
-            for (auto& [host, resolved] : resolver_->take()) on_resolved(std::move(resolved));
-        });
-        loop_.add_reader(resolver_->source().fd(), [this] { resolver_->source().take(1); });
-    }
-    resolver_->ask(parsed->host);
+    if (!host_->has_next()) return host_->begin_round([this] { on_round(); });
+    address_ = Endpoint{host_->take_next(), parsed->port}.text();
+    open_socket();
 } catch (const std::exception& error) {  // no file descriptor, or an address that libzmq refuses
-    fail(error.what());
+    fail({error.what()});
 }
 
-void Link::on_resolved(Resolved resolved) {
-    addresses_ = std::move(resolved.addresses);
-    if (addresses_.empty()) return fail("the host name cannot be resolved");
+void Link::on_round() {
+    trouble_.reached = false;
+    if (!host_->has_next()) return fail({kUnresolved});
+    if (trouble_.reason == kUnresolved) trouble_ = {"no answer"};
     connect();
 }
 
 void Link::open_socket() {
+    opened_ = steady_now();
     tcp_ = Tcp::none;
     socket_ = zmq::socket_t(*rules_.context, zmq::socket_type::dealer);
     socket_.set(zmq::sockopt::linger, 0);
@@ -227,10 +230,10 @@ void Link::open_socket() {
         socket_.set(zmq::sockopt::heartbeat_ivl, kPingMs);
         socket_.set(zmq::sockopt::heartbeat_timeout, kPingTimeoutMs);
     }
-    if (!addresses_.empty())  // A firewall may drop one address family of a name silently.
-        socket_.set(zmq::sockopt::connect_timeout, milliseconds_of(kNextAddressAfter));
-    else if (rules_.standing)
-        socket_.set(zmq::sockopt::connect_timeout, milliseconds_of(kConnectPatience));
+    // A firewall may drop one address family of a name silently.
+    const bool has_next = host_ && host_->has_next();
+    socket_.set(zmq::sockopt::connect_timeout,
+                milliseconds_of(has_next ? kNextAddressAfter : kConnectPatience));
     socket_.set(zmq::sockopt::handshake_ivl,
                 milliseconds_of(rules_.standing ? kSilence : kHandshakePatience));
     socket_.set(zmq::sockopt::reconnect_ivl, kReconnectMs);
@@ -248,11 +251,11 @@ void Link::open_socket() {
 void Link::disconnect() {
     state_ = State::down;
     status_ = {};
-    unauthorized_ = false;
+    refusal_.reset();
     named_ = false;
     takes_parcels_ = false;
     next_.stop();
-    delayed_.stop();
+    polling_.stop();
     unsent_.clear();
     parcel_.clear();
     unsent_bytes_ = 0;
@@ -268,35 +271,41 @@ void Link::disconnect() {
 void Link::give_up_exchanges() {
     asking_.close();
     while (!exchanges_.empty()) exchanges_.begin()->second->give_up();
-    next_.start(kStatusEvery, [this] { ask_status(); });
+    poll_later();
 }
 
-void Link::fail(std::string reason, bool refused) {
-    trouble_ = {.reason = std::move(reason), .refused = refused};
-    keys_suspected_ = false;
+// The fault of a server explains more than a later address of the same name without a server.
+void Link::fail(Trouble trouble) {
+    if (!host_ || trouble.reached || !trouble_.reached) {
+        trouble_ = std::move(trouble);
+        suspect_.clear();
+    }
+    if (host_ && up() && (!rules_.asks_status() || observer_.is_wanted(*this))) host_->end_round();
     disconnect();
-    if (!addresses_.empty()) {
+    if (host_ && host_->has_next()) {
         state_ = State::opening;
         return next_.start({}, [this] { connect(); });
     }
+    tried_ = true;
     if (!rules_.standing) return loop_.tell_news();
-    next_.start(resolver_ ? kResolveAfter : kReconnectAfter, [this] { connect(); });
+    next_.start(host_ ? kResolveAfter : kReconnectAfter, [this] { connect(); });
 }
 
 void Link::fail_handshake(std::string reason) {
-    addresses_.clear();  // the host is found
-    fail(std::move(reason));
-    keys_suspected_ = true;
+    fail({.reason = std::move(reason), .reached = true});
+    suspect_ = address_;
 }
 
 void Link::fail_to_connect() {
-    if (tcp_ == Tcp::connected) return fail(kHangsUp);
-    if (rules_.standing && steady_now() - *opened_ >= kConnectPatience) return fail("no answer");
+    if (tcp_ == Tcp::connected) return fail({.reason = kHangsUp, .reached = true});
+    // libzmq's timer counts whole milliseconds.
+    if (steady_now() - *opened_ >= kConnectPatience - 10ms)
+        return fail({.reason = "no answer", .may_pass = true});
     // If it fails at once, there may also be no route to another machine.
-    fail(tcp_ == Tcp::asked || on_this_machine(address_)
-             ? "connection refused"
-             : "connection refused, or no route to the host",
-         /*refused=*/true);
+    fail({.reason = tcp_ == Tcp::asked || on_this_machine(address_)
+                        ? "connection refused"
+                        : "connection refused, or no route to the host",
+          .refused = true});
 }
 
 void Link::read_events() {
@@ -311,7 +320,7 @@ void Link::read_events() {
             continue;
         }
         read_replies(kRepliesPerTurn);
-        if (up()) fail(kBroke);
+        if (up()) fail({kBroke});
     }
 }
 
@@ -326,11 +335,11 @@ void Link::on_event(std::uint16_t event, std::uint32_t value) {
             return;
         case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
             state_ = State::up;
-            addresses_.clear();
-            if (rules_.standing) ask_status();
+            trouble_.reached = false;
+            if (rules_.asks_status()) ask_status();
             return loop_.tell_news();
         case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
-            return fail("the node rejected this client's credential");
+            return fail({.reason = "the node rejected this client's credential", .reached = true});
         case ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL:
             return fail_handshake(
                 value == ZMQ_PROTOCOL_ERROR_ZMTP_INVALID_METADATA
@@ -340,7 +349,9 @@ void Link::on_event(std::uint16_t event, std::uint32_t value) {
             // `value` is the system's error number. A node's trace port may close the connection
             // before this end has read what kind of socket it is.
             if (value == EPIPE || value == ECONNRESET) return fail_handshake(kHangsUp);
-            return fail("no ZeroMQ handshake: the server is stalled or is not a raftbus node");
+            return fail(
+                {.reason = "no ZeroMQ handshake: the server is stalled or is not a raftbus node",
+                 .reached = true});
         default:
             return fail_to_connect();
     }
@@ -370,7 +381,8 @@ void Link::on_reply(const Reply& reply) {
     const ValueView& id = reply[Field::id];
     if (id.empty() && local()) return;
     // A node's port for peers refuses without an id.
-    if (id.empty() && exchanges_.size() > 1) return fail("the address is not a node's client port");
+    if (id.empty() && exchanges_.size() > 1)
+        return fail({"the address is not a node's client port"});
     auto found = exchanges_.begin();  // most replies come in the order of their requests
     if (!id.empty() && found != exchanges_.end() && found->first != id.number())
         found = exchanges_.find(id.number());
@@ -391,30 +403,44 @@ void Link::ask_status() {
                   kSilence);
 }
 
+void Link::poll_later() {
+    polling_.start(kStatusEvery, [this] { poll(); });
+}
+
+void Link::poll() {
+    const bool wanted = observer_.is_wanted(*this);
+    if (host_ && !wanted)
+        return fail({.reason = refusal_ ? refusal_->message : "the node belongs to another cluster",
+                     .reached = true,
+                     .may_pass = true});
+    // On a paced link the reply may wait behind changes for any time, so it asks only if it must.
+    const bool settled = status_[Field::leader].number() != 0 && !cluster_id_in(status_).empty();
+    if (rules_.paced && wanted && settled) return poll_later();
+    ask_status();
+}
+
 void Link::refresh_status() {
-    if (rules_.standing && up()) ask_status();
+    if (rules_.asks_status() && up()) ask_status();
 }
 
 void Link::ask_status_if_delayed() {
-    if (rules_.standing || !status_.empty() || delayed_.running()) return;
-    delayed_.start(kDelayedAfter, [this] {
+    if (rules_.asks_status() || !status_.empty() || polling_.running()) return;
+    polling_.start(kDelayedAfter, [this] {
         if (!exchanges_.empty() && !asking_.open()) ask_status();
     });
 }
 
 void Link::on_status(const Outcome<Reply>& reply) {
-    if (!rules_.standing) {
-        if (reply) status_ = reply->whole();
-        return;
-    }
-    if (!reply && reply.failure().reply.empty()) return fail("the node does not respond");
-    if (!reply && reply.failure().code == Code::bad_request) return fail(reply.failure().message);
-    next_.start(kStatusEvery, [this] { ask_status(); });
-    unauthorized_ = !reply && reply.failure().code == Code::unauthorized;
-    if (!reply) return loop_.tell_news();
-    status_ = reply->whole();
-    takes_parcels_ = status_[Field::parcel_max].number() >= kParcelBodiesMax;
-    on_status_(*this);
+    if (reply) status_ = reply->whole();
+    if (!rules_.asks_status()) return;
+    if (!reply && reply.failure().reply.empty()) return fail({"the node does not respond"});
+    if (!reply && reply.failure().code == Code::bad_request) return fail({reply.failure().message});
+    poll_later();
+    tried_ = true;
+    refusal_.reset();
+    if (!reply && !is_passing(reply.failure())) refusal_ = reply.failure();
+    takes_parcels_ = rules_.standing && status_[Field::parcel_max].number() >= kParcelBodiesMax;
+    observer_.on_status(*this);
 }
 
 }  // namespace raftbus::v1::detail

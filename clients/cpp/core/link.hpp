@@ -9,9 +9,8 @@
 #include <optional>
 #include <zmq.hpp>
 
-#include "base/os/resolver.hpp"
 #include "clients/cpp/core/body.hpp"
-#include "clients/cpp/core/loop.hpp"
+#include "clients/cpp/core/host_name.hpp"
 #include "messages/auth/key_files.hpp"
 #include "messages/protocol/parcel.hpp"
 
@@ -30,13 +29,16 @@ struct LinkRules {
     // The node has to wait while replies are not read, and there are no heartbeats: with a full
     // queue libzmq ends the process at the next one (its issue 4767).
     bool paced = false;
-    // Looks up host names, and may block the loop. Empty: another thread does it.
-    Resolver::Resolve resolve = {};
+    // Even a link that is not standing asks for its node's status, which identifies the cluster.
+    bool identifies = false;
+    std::shared_ptr<KnownNames> names = std::make_shared<KnownNames>();
     // If it is set, the link leads to a node of this process, has no socket, and is always up. This
     // function takes the requests, and Link::receive() the replies. The link must not be standing.
     std::function<void(std::string_view request)> send_locally = {};
     // The client's name in traces; empty: that of the program.
     std::string name = {};
+
+    bool asks_status() const { return standing || identifies; }
 };
 
 // Why a link is not up.
@@ -44,6 +46,9 @@ struct Trouble {
     std::string reason;
     bool about_keys = false;  // this client and the node disagree about them
     bool refused = false;     // nothing listens at the address, or there is no route to it
+    bool reached = false;     // A server has caused it, in the current round of a name's addresses.
+    bool may_pass =
+        false;  // A search tries the link again: the host is silent, or the name is stale.
 };
 
 class Link;
@@ -88,20 +93,28 @@ private:
 // late. Tells the loop's news when it comes up, and when it fails.
 class Link {
 public:
+    // A link that asks for the status needs both functions.
+    struct Observer {
+        std::function<void(Link&)> on_status;  // It is also called after a refusal.
+        // A link with a host name leaves a node that is not wanted, because the name may be stale.
+        std::function<bool(const Link&)> is_wanted;
+    };
+
     // `rules` must outlive it.
-    Link(Loop& loop, const LinkRules& rules, std::string endpoint,
-         std::function<void(Link&)> on_status = {});
+    Link(Loop& loop, const LinkRules& rules, std::string endpoint, Observer observer = {});
     ~Link();
 
     // Begins to connect. The link must be down, and not a standing one.
     void open();
+    // Replaces the connection, after the key in the rules has changed.
+    void reconnect();
     // Whether its client is reading, as far as the last request shows. Only a matter of speed.
     void set_reading(bool reading) { reading_ = reading; }
 
     // Makes status() available on a link that is not standing, but only if a reply is still
     // missing after a moment. A request that is answered in time costs no further request.
     void ask_status_if_delayed();
-    // A standing link asks for the status now, instead of within a second.
+    // A link that asks for the status does so now, instead of within a second.
     void refresh_status();
 
     // Passes a reply to its exchange.
@@ -117,8 +130,11 @@ public:
     const Trouble& trouble();
     // The node's last reply to STATUS on this connection; empty before the first one.
     const Value& status() const { return status_; }
-    // Returns true if the node has refused the last STATUS because of this client's credential.
-    bool unauthorized() const { return unauthorized_; }
+    // Returns the node's refusal of the last STATUS, unless that was one that passes.
+    const std::optional<Failure>& refusal() const { return refusal_; }
+    // Whether a node has ever answered STATUS, or an attempt to connect has failed.
+    bool tried() const { return tried_; }
+    bool may_pass() const { return trouble_.may_pass; }
     // Ends all requests as if the connection had broken, but keeps the connection.
     void give_up_exchanges();
 
@@ -134,10 +150,10 @@ private:
     void keep_watches_alive();
 
     void connect();
-    void on_resolved(Resolved resolved);
+    void on_round();
     void open_socket();
     void disconnect();
-    void fail(std::string reason, bool refused = false);
+    void fail(Trouble trouble);
     void fail_handshake(std::string reason);
     void fail_to_connect();
     void read_events();
@@ -147,24 +163,26 @@ private:
     void on_reply(const Reply& reply);
     void time_out(std::uint64_t id);
     void ask_status();
+    void poll_later();
+    void poll();
     void on_status(const Outcome<Reply>& reply);
 
     Loop& loop_;
     const LinkRules& rules_;
     const std::string endpoint_;
-    const std::function<void(Link&)> on_status_;
+    const Observer observer_;
 
-    std::optional<Resolver> resolver_;    // only if the host is a name
-    std::vector<std::string> addresses_;  // of that name, which were not tried yet
-    std::string address_;                 // numeric, of the last socket
+    std::optional<HostName> host_;  // only if the host is a name
+    std::string address_;           // numeric, of the last socket
     zmq::socket_t socket_, monitor_;
     State state_ = State::down;
     Tcp tcp_ = Tcp::none;
     std::optional<Moment> opened_;
     Trouble trouble_{"no answer"};
-    bool keys_suspected_ = false;  // the node's greeting may tell more than `trouble_`
+    std::string suspect_;  // The greeting at this address may tell more than `trouble_`.
+    bool tried_ = false;
     Value status_;
-    bool unauthorized_ = false;
+    std::optional<Failure> refusal_;
     bool named_ = false;  // A request on this connection has carried the client's name.
     std::uint64_t last_id_ = 0;
     std::pmr::map<std::uint64_t, Exchange*> exchanges_{loop_.memory()};
@@ -175,9 +193,9 @@ private:
     bool takes_parcels_ = false;  // the node has said so on this connection
     Exchange asking_;             // for STATUS
 
-    Timer next_;     // the next connection, STATUS or KEEPALIVE
+    Timer next_;     // the next connection or KEEPALIVE
     Timer soon_;     // sends and reads in the next turn
-    Timer delayed_;  // for ask_status_if_delayed()
+    Timer polling_;  // the next STATUS
 };
 
 }  // namespace raftbus::v1::detail

@@ -11,6 +11,11 @@ Calls::Finish while_alive(const std::shared_ptr<void>& alive, Calls::Finish fini
     };
 }
 
+Body key_renewal(std::string_view key, std::string_view value, std::uint64_t ttl_ms) {
+    return client::Set{
+        .key = key, .value = value, .condition = {.if_value = value}, .ttl_ms = ttl_ms};
+}
+
 bool Renewal::begin(Moment sent) {
     if (steady_now() >= sent + terms_.ttl) return false;
     if (terms_.superseded) await_news();
@@ -31,13 +36,20 @@ void Renewal::extend(Moment sent) {
 
 void Renewal::renew_after(Duration delay) {
     next_.start(std::max(delay, terms_.ttl / 30), [this] {
-        const auto finish = [this, sent = steady_now()](Outcome<Reply>&& reply) {
-            on_reply(reply, sent);
-        };
-        Request request(Request::Kind::renewal, terms_.request, terms_.timeout);
-        request.patience = terms_.patience;
-        calls_.start(std::move(request), while_alive(alive_, finish));
+        const Moment began = steady_now();
+        if (!terms_.prelude) return send(began);
+        terms_.prelude(while_alive(alive_, [this, began](Outcome<Reply>&& reply) {
+            if (!reply) return on_reply(reply, began);
+            next_.start({}, [this, began] { send(began); });
+        }));
     });
+}
+
+void Renewal::send(Moment began) {
+    const auto finish = [this, began](Outcome<Reply>&& reply) { on_reply(reply, began); };
+    Request request(Request::Kind::renewal, terms_.request, terms_.timeout);
+    request.patience = terms_.patience;
+    calls_.start(std::move(request), while_alive(alive_, finish));
 }
 
 void Renewal::on_reply(const Outcome<Reply>& reply, Moment sent) {

@@ -12,6 +12,10 @@ namespace raftbus::v1::detail {
 // Returns a callback for Calls::start() that does nothing once `alive` has been destroyed.
 Calls::Finish while_alive(const std::shared_ptr<void>& alive, Calls::Finish finish);
 
+// Returns the request that gives a key a new time to live if it still has this value. A node lets
+// this form pass the writes that wait.
+Body key_renewal(std::string_view key, std::string_view value, std::uint64_t ttl_ms);
+
 // Renews after a third of the time to live, and retries until that time is over. The time counts
 // from before a request was sent, so the client gives up before the cluster does. A loss is final.
 // Destroying the object ends the renewals.
@@ -25,6 +29,8 @@ public:
         Duration patience = kQuickPatience;  // The time for its first attempt.
         // Unless it is empty, it is called at the loop's news. True means that the claim is gone.
         std::function<bool()> superseded = {};
+        // Unless it is empty, it runs before each request, and its failure counts as the request's.
+        std::function<void(Calls::Finish)> prelude = {};
     };
     enum class Loss { gone, unconfirmed };
 
@@ -54,6 +60,7 @@ private:
     void await_news();
     void extend(Moment sent);
     void renew_after(Duration delay);
+    void send(Moment began);
     void on_reply(const Outcome<Reply>& reply, Moment sent);
     void lose(Loss loss);
 

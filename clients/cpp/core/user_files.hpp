@@ -19,7 +19,12 @@ std::string config_path(const Environment& environment, const std::string& name)
 std::string expand_home(const std::string& path, const Environment& environment);
 
 // The first of: `given`, RAFTBUS_KEY, ~/.config/raftbus/keys/HOST:PORT of the endpoint, and
-// ~/.config/raftbus/key. The path `none`, or no file, means no key.
+// ~/.config/raftbus/key. The result is empty for the path `none`, and if there is no file.
+Result<std::string> key_path_for(const std::string& given, const Environment& environment,
+                                 const std::string& endpoint);
+// Reads such a path. An empty one means no key.
+Result<auth::ClientKey> client_key_in(const std::string& path);
+// Combines the two functions above.
 Result<auth::ClientKey> client_key_for(const std::string& given, const Environment& environment,
                                        const std::string& endpoint);
 

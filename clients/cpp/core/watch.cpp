@@ -4,12 +4,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "clients/cpp/core/warning.hpp"
+#include "messages/incident.hpp"
+
 namespace raftbus::v1::detail {
 namespace {
 
-constexpr Duration kResumeAfter = 20ms, kSearchAgainAfter = 100ms;
+constexpr Duration kResumeAfter = 20ms, kLongestWatchPause = 500ms, kSearchAgainAfter = 250ms;
 
 }  // namespace
+
+Duration patience_with(std::string_view reason) {
+    using enum Incident::Reason;
+    if (reason == to_string(key_suspended)) return Duration::max();
+    return reason == to_string(key_expired) || reason == to_string(key_rotated) ? 30s : 0s;
+}
 
 Watch::Watch(Loop& loop, Nodes& nodes, Listener& listener, Body request, WatchPlace place,
              Duration timeout, Duration silence)
@@ -19,6 +28,7 @@ Watch::Watch(Loop& loop, Nodes& nodes, Listener& listener, Body request, WatchPl
       deadline_(steady_now() + timeout),
       silence_(silence),
       place_(place),
+      pause_(kResumeAfter),
       exchange_(loop, Exchange::Replies::many,
                 [this](const Outcome<Reply>& reply) { on_reply(reply); }),
       resume_(loop) {}
@@ -41,6 +51,8 @@ void Watch::search() {
     Link* link = compacted_.empty() ? nullptr : nodes_.pick({}, compacted_);
     if (link == nullptr) link = nodes_.search(search_);
     if (link != nullptr) return ask(*link);
+    if (const auto refusal = nodes_.refusal(); refusal && !outlasts(*refusal))
+        return listener_.on_end(*refusal);
     const bool exhausted = nodes_.exhausted(search_);
     if (!begun_ && (steady_now() >= deadline_ || (exhausted && nodes_.trouble().about_keys)))
         return listener_.on_end(nodes_.why_none());
@@ -70,10 +82,15 @@ void Watch::on_reply(const Outcome<Reply>& outcome) {
     if (reply[Field::watching].is_true()) return on_watching(reply);
     compacted_.clear();
     passed(reply[Field::revision].number());
+    if (needs_history_ || !nodes_.is_cut_off(exchange_.link())) return;
+    Link* const other = nodes_.pick({}, {exchange_.link().endpoint()});
+    if (other != nullptr && !nodes_.is_cut_off(*other)) ask(*other);
 }
 
 void Watch::on_watching(const Reply& reply) {
     watching_ = true;
+    pause_ = kResumeAfter;
+    refused_since_.reset();
     place_.incarnation = reply[Field::incarnation].number();
     if (!place_.from) place_.from = reply[Field::revision].number() + 1;
     if (!std::exchange(begun_, true)) listener_.on_begun();
@@ -100,10 +117,23 @@ void Watch::on_failure(const Failure& failure) {
         compacted_.insert(link.endpoint());
         if (Link* other = nodes_.pick({}, compacted_)) return ask(*other);
     }
-    if (!is_passing(failure)) return listener_.on_end(failure);
+    if (!outlasts(failure)) return listener_.on_end(failure);
     listener_.on_left(link, failure, watching_);
     if (!begun_ && steady_now() >= deadline_) return listener_.on_end(failure);
-    search_after(kResumeAfter);
+    search_after(pause_);
+    pause_ = std::min(2 * pause_, kLongestWatchPause);
+}
+
+bool Watch::outlasts(const Failure& failure) {
+    if (is_passing(failure)) return true;
+    if (!begun_) return nodes_.expects_new_key(failure);
+    const Duration patience = patience_with(failure.reply[Field::reason].text());
+    if (patience == 0s) return false;
+    if (!refused_since_) {
+        refused_since_ = steady_now();
+        warn("a watch is refused, and keeps trying: " + failure.message);
+    }
+    return steady_now() - *refused_since_ < patience;
 }
 
 void Watch::passed(std::uint64_t revision) {

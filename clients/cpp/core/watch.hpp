@@ -15,6 +15,9 @@ struct WatchPlace {
     std::uint64_t incarnation = 0;      // of that revision; 0: unknown
 };
 
+// Returns how long a watch that has begun waits for an operator to end a refusal with this reason.
+Duration patience_with(std::string_view reason);
+
 class Watch {
 public:
     class Listener {
@@ -40,6 +43,8 @@ public:
     // Begins, or continues after pause(). Does nothing while the watch runs.
     void resume();
     void pause();
+    // The watch may need history to move, so it stays on a node that is cut off, which may return.
+    void set_needs_history() { needs_history_ = true; }
     const WatchPlace& place() const { return place_; }
 
 private:
@@ -50,6 +55,7 @@ private:
     void on_watching(const Reply& reply);
     void on_change(const Reply& reply);
     void on_failure(const Failure& failure);
+    bool outlasts(const Failure& failure);
     void passed(std::uint64_t revision);
 
     Nodes& nodes_;
@@ -58,11 +64,14 @@ private:
     const Moment deadline_;  // for the beginning
     const Duration silence_;
     WatchPlace place_;
+    bool needs_history_ = false;
     bool begun_ = false;               // by some node
     bool watching_ = false;            // by the node that was asked last
     Moment search_;                    // when it began to look for that node
     std::uint64_t seq_ = 0;            // that the next reply must have
     std::set<std::string> compacted_;  // these nodes lack the changes; others may have longer logs
+    Duration pause_;                   // before the next request after a failure
+    std::optional<Moment> refused_since_;
     Exchange exchange_;
     Timer resume_;
 };

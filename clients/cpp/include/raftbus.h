@@ -315,7 +315,8 @@ raftbus_code raftbus_watch_keys(raftbus_client* client, raftbus_range keys, unsi
 /* Counts the keys as of the revision `at` (0: the newest), and blocks. */
 raftbus_code raftbus_count_keys(raftbus_client* client, raftbus_range keys, uint64_t at,
                                 uint64_t* count, raftbus_error* error);
-/* Deletes the keys at one revision, and blocks. `count` and `revision` may be NULL. */
+/* Deletes the keys at one revision, and blocks. `count` and `revision` may be NULL. An empty prefix
+ * is refused, also in a TXN: raftbus_range_from with an empty start deletes every key. */
 raftbus_code raftbus_delete_keys(raftbus_client* client, raftbus_range keys, uint64_t* count,
                                  uint64_t* revision, raftbus_error* error);
 

@@ -4,6 +4,7 @@
 // These functions are safe in any thread. Must not know: how the activities work.
 #pragma once
 
+#include "clients/cpp/core/lock_layout.hpp"
 #include "clients/cpp/src/engine.hpp"
 
 namespace raftbus::v1::detail {
@@ -23,6 +24,7 @@ Call<DeletedKeys> revoke_lease(const SharedEngine& engine, LeaseId lease, Timeou
 Call<std::vector<std::string>> lease_keys(const SharedEngine& engine, LeaseId lease,
                                           const KeyRange& keys, Timeout timeout);
 
-Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options);
+Call<Lock> lock(const SharedEngine& engine, std::string_view name, LockMode mode,
+                const LockOptions& options);
 
 }  // namespace raftbus::v1::detail

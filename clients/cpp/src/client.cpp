@@ -2,6 +2,7 @@
 #include "raftbus/client.hpp"
 
 #include "base/os/this_process.hpp"
+#include "clients/cpp/core/empty_prefix.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "clients/cpp/core/user_files.hpp"
 #include "clients/cpp/src/activities.hpp"
@@ -17,10 +18,18 @@ Outcome<Cluster> cluster_of(const Settings& settings) {
             environment_variable("RAFTBUS_ENDPOINTS").value_or(std::string(kDefaultEndpoints));
     const auto seeds = parse_endpoints(endpoints);
     if (!seeds) return Failure{Code::bad_call, seeds.error().message};
-    const auto key = client_key_for(settings.key_file, environment_variable, seeds->front());
+    const auto path = key_path_for(settings.key_file, environment_variable, seeds->front());
+    if (!path) return Failure{Code::bad_call, path.error().message};
+    const auto key = client_key_in(*path);
     if (!key) return Failure{Code::bad_call, key.error().message};
-    return Cluster{*seeds, {.key = *key}, settings.discover};
+    Cluster cluster{*seeds, {.key = *key}, settings.discover};
+    if (*key) cluster.key_file = std::make_shared<ClientKeyFile>(*path, *key);
+    return cluster;
 }
+
+constexpr const char* kEmptyPrefix =
+    "an empty prefix would delete every key: to do that, use the range from the empty key, "
+    "KeyRange::from or raftbus_range_from";
 
 client::Set write_of(std::string_view key, std::string_view value, const WriteOptions& options) {
     client::Set set = set_of(key, value, options.ttl, options.lease);
@@ -92,6 +101,14 @@ Call<T> refused(const SharedEngine& engine, const std::string& why) {
     return Call<T>([=](Call<T>::Callback callback) {
         engine->post([=](Core*) { callback(Failure{Code::bad_call, why}); });
     });
+}
+
+Call<Lock> checked_lock(const SharedEngine& engine, std::string_view name, LockMode mode,
+                        const LockOptions& options) {
+    if (!name.contains(LockKeys::kQueueInfix)) return lock(engine, name, mode, options);
+    return refused<Lock>(engine,
+                         "a lock's name must not contain a zero byte followed by \"queue/\", "
+                         "because such keys belong to the queue of another lock");
 }
 
 }  // namespace
@@ -283,6 +300,8 @@ Call<Revision> Client::compact(Revision revision, Timeout timeout) const {
 
 Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
     Value::Map fields = detail::fields_of(Op::txn(txn));
+    if (deletes_empty_prefix(fields))
+        return detail::refused<TxnResult>(engine_, detail::kEmptyPrefix);
     return detail::call(
         engine_, {std::move(fields), engine_->time_for(timeout)},
         [txn = txn](const detail::Reply& reply) { return detail::read_txn(txn, reply); });
@@ -291,6 +310,8 @@ Call<TxnResult> Client::txn(const Txn& txn, Timeout timeout) const {
 Call<ExtendedTxnResult> Client::txn_extended(const Txn& txn, Timeout timeout) const {
     Op request = Op::txn(txn);
     Value::Map fields = detail::fields_of(request);
+    if (deletes_empty_prefix(fields))
+        return detail::refused<ExtendedTxnResult>(engine_, detail::kEmptyPrefix);
     return detail::call(engine_, {std::move(fields), engine_->time_for(timeout)},
                         [request = std::move(request)](const detail::Reply& reply) {
                             return detail::read_extended_txn(request.fields, reply);
@@ -352,6 +373,8 @@ Call<Counted> Client::count_range(const KeyRange& keys, const ReadOptions& optio
 }
 
 Call<DeletedKeys> Client::erase_range(const KeyRange& keys, Timeout timeout) const {
+    if (keys.is_prefix() && keys.start().empty())
+        return detail::refused<DeletedKeys>(engine_, detail::kEmptyPrefix);
     return detail::call(engine_,
                         {client::DeleteRange{detail::on_wire(keys)}, engine_->time_for(timeout)},
                         detail::read_deleted_keys);
@@ -464,7 +487,20 @@ Call<Revision> Client::skip_revisions(Revision above, Timeout timeout) const {
 }
 
 Call<Lock> Client::lock(std::string_view name, const LockOptions& options) const {
-    return detail::lock(engine_, name, options);
+    return detail::checked_lock(engine_, name, LockMode(), options);
+}
+
+Call<Lock> Client::shared_lock(std::string_view name, const LockOptions& options) const {
+    return detail::checked_lock(engine_, name, LockMode::shared(), options);
+}
+
+Call<Lock> Client::semaphore(std::string_view name, std::int64_t limit,
+                             const LockOptions& options) const {
+    if (limit < 1 || std::cmp_greater(limit, LockMode::kLimitMax))
+        return detail::refused<Lock>(engine_, "the limit of a semaphore must be from 1 to " +
+                                                  std::to_string(LockMode::kLimitMax));
+    const LockMode mode = LockMode::limited(static_cast<std::uint64_t>(limit));
+    return detail::checked_lock(engine_, name, mode, options);
 }
 
 Call<Value> Client::request(Value::Map fields, const RequestOptions& options) const {
@@ -472,6 +508,7 @@ Call<Value> Client::request(Value::Map fields, const RequestOptions& options) co
     for (const auto& [name, value] : fields)
         if (name == "op" && value.text() == "WATCH")
             return detail::refused(engine_, "WATCH has many replies: use a watch");
+    if (deletes_empty_prefix(fields)) return detail::refused(engine_, detail::kEmptyPrefix);
     std::string at;
     if (!options.at.empty()) {
         const auto endpoints = parse_endpoints(options.at);

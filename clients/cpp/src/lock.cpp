@@ -31,20 +31,21 @@ private:
         state_.token = token;
         acquired();
     }
+    // After a refusal, the caller's next attempt must not queue behind the keys of this one. After
+    // any other failure, the cluster may be unable to answer, so the caller does not wait.
     void on_not_taken(const Failure& failure) override {
-        if (failure.code != Code::lock_held) return stop(failure);
-        call(state_.engine, {client::Get{state_.claim.key}, state_.engine->time_for({})},
-             [](const Reply& held) { return std::string(held[Field::value].text()); })
-            .then([this, alive = weak_from_this(), failure](const Outcome<std::string>& holder) {
-                if (const auto self = alive.lock()) stop(naming_holder(failure, holder));
-            });
-    }
-    // The holder is unknown if the lock has just been released, or if no node has answered.
-    Failure naming_holder(Failure held, const Outcome<std::string>& holder) const {
-        constexpr std::size_t kHolderBytesMax = 200;
-        if (holder && !holder->empty())
-            held.message = state_.claim.key + " is held by " + holder->substr(0, kHolderBytesMax);
-        return held;
+        std::optional<Body> withdrawal = holder_->withdrawal();
+        if (!withdrawal) return stop(failure);
+        Request request(std::move(*withdrawal), state_.engine->time_for({}));
+        if (failure.code != Code::lock_held && failure.code != Code::bad_request &&
+            failure.code != Code::lock_lost) {
+            state_.engine->post(std::move(request), [](Outcome<Reply>&&) {});
+            return stop(failure);
+        }
+        state_.engine->post(std::move(request),
+                            [this, alive = weak_from_this(), failure](Outcome<Reply>&&) {
+                                if (const auto self = alive.lock()) stop(failure);
+                            });
     }
     void on_extended(Moment certain_until) override { state_.certain_until = certain_until; }
     void on_lost(Renewal::Loss) override { stop({}); }
@@ -54,12 +55,25 @@ private:
     std::optional<LockHolder> holder_;
 };
 
-Call<Lock> lock(const SharedEngine& engine, std::string_view name, const LockOptions& options) {
-    LockClaim claim = LockClaim::draw(name);
-    const Failure loss{Code::lock_lost, claim.key + " was lost while in use", Executed::unknown};
+Call<Lock> lock(const SharedEngine& engine, std::string_view name, LockMode mode,
+                const LockOptions& options) {
+    LockClaim claim = LockClaim::draw(name, mode);
+    const Failure loss{Code::lock_lost, claim.name() + " was lost while in use", Executed::unknown};
     const std::shared_ptr<LockState> state(
         new LockState{{engine, Code::condition_failed, loss}, std::move(claim)});
     return acquire<Lock, LockRenewer>(state, options);
+}
+
+// The call fails with the state's code `gone` if the lock was not held.
+static Call<Nothing> send_release(const std::shared_ptr<LockState>& state) {
+    return Call<Nothing>([state](Renewer::Callback done) {
+        const auto finish = [done = std::move(done), gone = state->gone](Outcome<Reply>&& reply) {
+            if (!reply) return done(reply.failure());
+            if (reports_no_release(reply.value())) return done(Failure{gone, "the lock was lost"});
+            done(Nothing());
+        };
+        state->engine->post({state->claim.release_request(), state->engine->time_for({})}, finish);
+    });
 }
 
 }  // namespace detail
@@ -86,7 +100,7 @@ bool Lock::held() const {
 }
 
 When Lock::guard() const {
-    return When::value(state_->claim.key, state_->claim.value);
+    return When::value(state_->claim.held_key(), state_->claim.held_value());
 }
 
 Call<Nothing> Lock::ended() const {
@@ -94,11 +108,7 @@ Call<Nothing> Lock::ended() const {
 }
 
 Call<Nothing> Lock::release() const {
-    return detail::give_back(state_, [state = state_] {
-        return detail::call(state->engine,
-                            {state->claim.release_request(), state->engine->time_for({})},
-                            detail::read_deleted);
-    });
+    return detail::give_back(state_, [state = state_] { return detail::send_release(state); });
 }
 
 }  // namespace raftbus::v1

@@ -25,7 +25,9 @@ public:
           watch_(core.loop, core.nodes, *this, std::move(request),
                  {.from = options.after ? std::optional(*options.after + 1) : std::nullopt,
                   .incarnation = options.incarnation},
-                 engine->time_for(options.timeout).time) {}
+                 engine->time_for(options.timeout).time) {
+        if (options.previous || std::is_same_v<T, VersionedChange>) watch_.set_needs_history();
+    }
 
     void produce() override { watch_.resume(); }
 

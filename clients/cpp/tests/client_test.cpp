@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <latch>
 #include <raftbus/client.hpp>
 #include <set>
 #include <sstream>
@@ -335,6 +336,37 @@ TEST_F(Library, ALockIsRenewedUntilItIsLost) {
     EXPECT_TRUE(fails(lock.ended().wait(), Code::lock_lost, Executed::unknown));
     EXPECT_FALSE(lock.held() || got(client.txn(Txn().when(lock.guard()))).succeeded);
     EXPECT_TRUE(fails(lock.release().wait(), Code::lock_lost, Executed::unknown));
+}
+
+TEST_F(Library, TheGuardOfASemaphoreBelongsToOneHolder) {
+    const Lock first = got(lossy.semaphore("pool", 2)), second = got(lossy.semaphore("pool", 2));
+    EXPECT_TRUE(first.release().wait());
+    EXPECT_FALSE(got(client.txn(Txn().when(first.guard()))).succeeded);
+    EXPECT_TRUE(got(client.txn(Txn().when(second.guard()))).succeeded);
+    got(client.erase("lock/pool"));
+    EXPECT_TRUE(fails(second.release().wait(), Code::lock_lost, Executed::unknown));
+    EXPECT_EQ(got(client.count("lock/pool")).count, 0U);
+}
+
+TEST_F(Library, ABurstOfBriefReadersNeedsFewRequests) {
+    constexpr int kReaders = 100;
+    const Revision before = got(client.noop());
+    std::latch released(kReaders);
+    // Each longer TTL changes the marker, so concurrent admissions fail.
+    for (int reader = 0; reader < kReaders; ++reader)
+        client.shared_lock("burst", {.ttl = 1h + reader * 1s}).then([&](auto lock) {
+            lock.value().release().then([&](auto) { released.count_down(); });
+        });
+    released.wait();
+    EXPECT_LT(got(client.noop()) - before, 10U * kReaders);
+}
+
+TEST_F(Library, BadLimitsAndNamesOfLocksAreRefused) {
+    for (const std::int64_t limit : {-1, 0, 1'000'001})
+        EXPECT_TRUE(fails(client.semaphore("pool", limit).wait(), Code::bad_call));
+    const std::string name = std::string("pool") + '\0' + "queue/holder/1";
+    EXPECT_TRUE(fails(client.lock(name).wait(), Code::bad_call));
+    EXPECT_TRUE(fails(client.shared_lock(name).wait(), Code::bad_call));
 }
 
 TEST_F(Library, TheLockOfAClosedClientExpires) {

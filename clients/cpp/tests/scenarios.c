@@ -171,7 +171,7 @@ static void client_stays_with_its_cluster(void) {
     print_value_of_k();
 }
 
-static void client_follows_majority(void) {
+static void client_follows_successor(void) {
     raftbus_lock* lock = take("job", kLongTtlMs);
     raftbus_stream* changes = watch("k");
     raftbus_value* change = NULL;
@@ -220,6 +220,51 @@ static void wrong_port_is_not_blamed_on_key(void) {
     print_failure(get_k(2000));
 }
 
+static void empty_prefix_deletes_nothing(void) {
+    raftbus_value *outer = raftbus_map("TXN"), *nested = raftbus_map("TXN");
+    print_outcome(raftbus_delete_keys(client, raftbus_range_prefix("", 0), NULL, NULL, &error));
+    raftbus_append(nested, "else", raftbus_range_map("DELETE", raftbus_range_prefix("", 0)));
+    raftbus_append(outer, "then", nested);
+    print_outcome(call(outer, 0));
+    await_harness();
+    print_outcome(raftbus_delete_keys(client, raftbus_range_from("", 0), NULL, NULL, &error));
+}
+
+/* Reads the changes up to that value. */
+static raftbus_code await_value(raftbus_stream* changes, const char* value) {
+    for (int seen = 0; !seen;) {
+        raftbus_value* change = NULL;
+        const raftbus_code code = raftbus_next(changes, &change, &error);
+        if (code != RAFTBUS_OK) return code;
+        seen = strcmp(raftbus_bytes(raftbus_field(change, "value"), NULL), value) == 0;
+        raftbus_free(change);
+    }
+    return RAFTBUS_OK;
+}
+
+static void application(void) {
+    const char* const key = "shop/c";
+    raftbus_lock* lock = take(key, kLongTtlMs);
+    raftbus_stream* changes = watch(key);
+    puts("ready");
+    for (char value[64]; scanf("%63s", value) == 1; puts("works")) {
+        for (;;) {
+            while (set(key, value) != RAFTBUS_OK) poll(NULL, 0, 100);
+            const raftbus_code code = await_value(changes, value);
+            if (code == RAFTBUS_OK) break;
+            print_outcome(code);
+            raftbus_stream_free(changes);
+            changes = watch(key);
+        }
+        if (raftbus_lock_held(lock)) continue;
+        puts("lost");
+        raftbus_lock_release(lock, NULL);
+        lock = take(key, kLongTtlMs);
+    }
+    raftbus_stream_free(changes);
+    raftbus_lock_release(lock, NULL);
+}
+
 static const struct {
     const char* name;
     void (*run)(void);
@@ -230,9 +275,11 @@ static const struct {
                   {"lock_after_restore_holds", lock_after_restore_holds},
                   {"watch_starts_at_its_call", watch_starts_at_its_call},
                   {"client_stays_with_its_cluster", client_stays_with_its_cluster},
-                  {"client_follows_majority", client_follows_majority},
+                  {"client_follows_successor", client_follows_successor},
                   {"client_precedes_its_cluster", client_precedes_its_cluster},
                   {"scan_has_limit", scan_has_limit},
+                  {"empty_prefix_deletes_nothing", empty_prefix_deletes_nothing},
+                  {"application", application},
                   {"set_if_absent", set_if_absent},
                   {"wrong_port_is_not_blamed_on_key", wrong_port_is_not_blamed_on_key}};
 

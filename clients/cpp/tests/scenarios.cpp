@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
 // The C++ program for tests/system/client_libraries/scenarios.py, which describes each scenario.
 #include <functional>
+#include <future>
 #include <iostream>
 #include <map>
 #include <raftbus/client.hpp>
+#include <sstream>
 #include <string>
+#include <thread>
 #include <type_traits>
 #include <vector>
 
@@ -17,9 +20,14 @@ void print(const std::string& line) {
     std::cout << line << std::endl;
 }
 
-void await_harness() {
+std::string read_line() {
     std::string line;
     std::getline(std::cin, line);
+    return line;
+}
+
+void await_harness() {
+    read_line();
 }
 
 std::string code_of(const raftbus::Failure& failure) {
@@ -137,7 +145,7 @@ void client_stays_with_its_cluster(const Client& client) {
     print_value(client, "k");
 }
 
-void client_follows_majority(const Client& client) {
+void client_follows_successor(const Client& client) {
     const raftbus::Lock lock = take_job(client);
     const auto changes = client.watch("k").wait().value();
     print("ready");
@@ -174,6 +182,73 @@ void wrong_port_is_not_blamed_on_key(const Client& client) {
     print_failure(client.get("k", {.timeout = 2s}).wait());
 }
 
+void empty_prefix_deletes_nothing(const Client& client) {
+    using raftbus::Op, raftbus::Txn;
+    print_outcome(client.erase_prefix("").wait());
+    const Txn nested = Txn().when(When::present("absent")).otherwise(Op::erase_prefix(""));
+    print_outcome(client.txn(Txn().then(Op::txn(nested))).wait());
+    await_harness();
+    print_outcome(client.erase_range(raftbus::KeyRange::from("")).wait());
+}
+
+void application(const Client& client) {
+    const std::string key = "shop/cpp";
+    const auto take = [&] { return client.lock(key, {.ttl = 600s}).wait().value(); };
+    raftbus::Lock lock = take();
+    auto changes = client.watch(key).wait().value();
+    print("ready");
+    for (std::string value; std::getline(std::cin, value); print("works")) {
+        for (;;) {
+            while (!client.set(key, value).wait()) std::this_thread::sleep_for(100ms);
+            auto change = changes.next().wait();
+            while (change && change.value().value().value != value) change = changes.next().wait();
+            if (change) break;
+            print_outcome(change);
+            changes = client.watch(key).wait().value();
+        }
+        if (lock.held()) continue;
+        print("lost");
+        (void)lock.release().wait();
+        lock = take();
+    }
+}
+
+void contender(const Client& client) {
+    std::string mode;
+    std::int64_t ttl_ms = 0, wait_ms = 0;
+    std::istringstream(read_line()) >> mode >> ttl_ms >> wait_ms;
+    raftbus::LockOptions options{.ttl = ttl_ms * 1ms};
+    if (wait_ms >= 0) options.wait = wait_ms * 1ms;
+    const auto take = [&] {
+        if (mode == "exclusive") return client.lock("job", options);
+        if (mode == "shared") return client.shared_lock("job", options);
+        return client.semaphore("job", std::stoll(mode.substr(mode.find('=') + 1)), options);
+    };
+    const Outcome<raftbus::Lock> lock = take().wait();
+    if (!lock) return print_failure(lock);
+    print("held " + std::to_string(lock->token()));
+    if (read_line() == "loss") (void)lock->ended().wait();
+    print_outcome(lock->release().wait());
+}
+
+// The holder's lock is passed to the main thread, because the client's thread must not pause.
+void crowd(const Client& client) {
+    const int contenders = std::stoi(read_line());
+    std::vector<std::promise<raftbus::Lock>> turns(contenders);
+    std::vector<std::future<raftbus::Lock>> holders;
+    for (auto& turn : turns) holders.push_back(turn.get_future());
+    std::size_t admitted = 0;
+    for (int number = 0; number < contenders; ++number)
+        client.semaphore("job", 1, {.ttl = 600s}).then([&](Outcome<raftbus::Lock> lock) {
+            turns[admitted++].set_value(std::move(lock).value());
+        });
+    for (auto& holder : holders) {
+        const raftbus::Lock lock = holder.get();
+        print_state(lock);
+        await_harness();
+    }
+}
+
 }  // namespace
 
 int main(int count, char** arguments) {
@@ -187,9 +262,13 @@ int main(int count, char** arguments) {
         {"condition_without_value", condition_without_value},
         {"watch_starts_at_its_call", watch_starts_at_its_call},
         {"client_stays_with_its_cluster", client_stays_with_its_cluster},
-        {"client_follows_majority", client_follows_majority},
+        {"client_follows_successor", client_follows_successor},
         {"client_precedes_its_cluster", client_precedes_its_cluster},
         {"scan_has_limit", scan_has_limit},
+        {"empty_prefix_deletes_nothing", empty_prefix_deletes_nothing},
+        {"application", application},
+        {"contender", contender},
+        {"crowd", crowd},
         {"set_if_absent", set_if_absent},
         {"wrong_port_is_not_blamed_on_key", wrong_port_is_not_blamed_on_key}};
     if (count != 2) return 2;

@@ -45,7 +45,7 @@ struct Versions : testing::Test {
     void SetUp() override {
         got(client.configure("key-versions", 1));
         got(client.configure("history-revisions", 10'000));
-        got(client.erase_prefix(""));
+        got(client.erase_range(KeyRange::from("")));
     }
 
     const Client client = Client::open({.timeout = 30s}).value();

@@ -27,16 +27,15 @@ void with_alarms(Exchange& exchange, Audience audience, OnReply then) {
 struct DatabaseSize {
     std::uint64_t used = 0, quota = 0;
 };
-DatabaseSize database_size(Translator& translator) {
+DatabaseSize database_size(Translator& translator, const DiskUsage& disk) {
     if (const BackendQuota::State& quota = translator.quota().state(); quota.bytes_max > 0)
         return {std::max<std::uint64_t>(quota.bytes, 1), quota.bytes_max};
-    const std::uint64_t used = translator.options().data_bytes();
-    return {used, used + translator.options().free_bytes()};
+    return {disk.data_bytes, disk.data_bytes + disk.free_bytes};
 }
 
-void report_status(Exchange& exchange) {
-    with_alarms(exchange, Audience::users, [&exchange](const ValueView& status) {
-        const DatabaseSize size = database_size(exchange.translator());
+void report_status(Exchange& exchange, const DiskUsage& disk) {
+    with_alarms(exchange, Audience::users, [&exchange, disk](const ValueView& status) {
+        const DatabaseSize size = database_size(exchange.translator(), disk);
         const auto bytes = static_cast<std::int64_t>(size.used);
         StatusResponse response{.header = exchange.header(),
                                 .version = {kEtcdVersion},
@@ -61,6 +60,12 @@ void report_status(Exchange& exchange) {
                  " alarm:" + std::string(names_of(alarm.alarm).at(std::size_t(alarm.alarm)))});
         exchange.reply(response);
     });
+}
+
+void report_status(Exchange& exchange) {
+    const auto report =
+        exchange.if_open([&exchange](const DiskUsage& disk) { report_status(exchange, disk); });
+    if (!exchange.translator().options().measure_disk(report)) exchange.finish(too_many_requests());
 }
 
 // A node that has had no leader for a while is reported at once, because operators ask for its

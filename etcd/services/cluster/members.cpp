@@ -230,6 +230,11 @@ void serve_member_add(Exchange& exchange, const MemberAddRequest& request) {
         const std::uint64_t id = unused_id(status);
         const auto peer = peer_address_for(exchange, status, id, request.peer_urls);
         if (!peer) return;
+        const auto learners = std::ranges::count_if(status[Field::members].list(), stays_learner);
+        if (request.is_learner &&
+            std::cmp_greater_equal(learners, exchange.translator().options().learners_max))
+            return exchange.finish(
+                etcd_error(Code::failed_precondition, "too many learner members in cluster"));
         const client::Add add{.node = NodeId(id),
                               .peer = peer->endpoint,
                               .learner = request.is_learner,

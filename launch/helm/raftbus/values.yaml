@@ -40,7 +40,7 @@ storage:
   className: ""
 
 # Each node writes verified backups to a second volume of its own. That volume needs room for
-# `keep` + 2 copies of the data, plus 1 GiB.
+# `keep` + 3 copies of the data, plus 1 GiB.
 backup:
   enabled: true
   every: 6h

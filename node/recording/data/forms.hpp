@@ -60,12 +60,12 @@ struct PartsOf<KvLayersOptions> {
     template <class Use>
     static void visit(KvLayersOptions& v, Use use) {
         auto& [flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions, values, history,
-               commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes, machine] =
-            v;
+               commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes, sort_bytes,
+               machine] = v;
         use("flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions, values, history, "
-            "commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes",
+            "commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes, sort_bytes",
             flush_bytes, replay_bytes, replay_entries, outcome_notes, sessions, values, history,
-            commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes);
+            commands, sampled_keys_max, segment_bytes, deletions, record_cache_bytes, sort_bytes);
     }
 };
 RAFTBUS_PARTS(MachineOptions, state, log_end, past_piece_bytes, work_max, answer_bytes_max, audit,

@@ -42,11 +42,8 @@ public:
         after == Duration() ? void(due.insert(id)) : cancel_timer(id);
     }
     void cancel_timer(TimerId id) override { due.erase(id); }
-    void run_in_background(JobId id, JobWork work) override {
+    void run_in_background(JobId id, JobKind, JobWork work) override {
         jobs.emplace_back(id, std::move(work));
-    }
-    void read_in_background(JobId id, JobWork work) override {
-        run_in_background(id, std::move(work));
     }
     void log(LogLevel level, std::string_view text) override {
         last_line = text;

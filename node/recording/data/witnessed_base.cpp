@@ -4,6 +4,7 @@
 // the checkpoint that were read, and no others.
 #include "node/recording/data/witness.hpp"
 #include "storage/kv/history/segment.hpp"
+#include "storage/kv/view/view_source.hpp"
 
 namespace raftbus::recording {
 namespace {
@@ -29,6 +30,7 @@ public:
     std::uint64_t hidden() const override { return get("cursor.hidden", &KvCursor::hidden); }
     std::uint64_t revision() const override { return get("cursor.revision", &KvCursor::revision); }
     KeyOrigin origin() const override { return get("cursor.origin", &KvCursor::origin); }
+    WallTime expires_at() const override { return get("cursor.expires_at", &KvCursor::expires_at); }
     std::string_view key() const override { return show("cursor.key", &KvCursor::key); }
     std::string_view value() const override { return show("cursor.value", &KvCursor::value); }
 
@@ -66,6 +68,24 @@ public:
 private:
     const Witness witness_;
     const std::shared_ptr<Snapshot> real_;
+};
+
+class WitnessedView final : public FrozenView {
+public:
+    WitnessedView(Witness witness, std::shared_ptr<FrozenView> real)
+        : witness_(witness), real_(std::move(real)) {}
+
+    void rewind() override {
+        witness_.tell("view.rewind", [&] { real_->rewind(); });
+    }
+    ViewPart read(std::uint64_t bytes_max, bool keys_only) override {
+        return witness_.ask(
+            "view.read", [&] { return real_->read(bytes_max, keys_only); }, bytes_max, keys_only);
+    }
+
+private:
+    const Witness witness_;
+    const std::shared_ptr<FrozenView> real_;
 };
 
 struct WitnessedIncoming final : IncomingSnapshot {
@@ -168,12 +188,32 @@ public:
             "base.remove_segments", [&] { return real_->remove_segments(first, last); }, first,
             last);
     }
+    OpenCheckpoint checkpoint() override {
+        OpenCheckpoint open;
+        const auto real = [&] {
+            open = real_->checkpoint();
+            return open != nullptr;
+        };
+        if (!witness_.ask("base.checkpoint", real)) return {};
+        return [witness = witness_, open] {
+            std::shared_ptr<KvBase> copy;
+            witness.tell("checkpoint.open", [&] { copy = open(); });
+            return std::make_shared<WitnessedBase>(witness, std::move(copy));
+        };
+    }
     std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
                                        const SnapshotOptions& options) override {
         std::shared_ptr<Snapshot> made;
         const auto real = [&] { return (made = real_->snapshot(attachments, options)) != nullptr; };
         if (!witness_.ask("base.snapshot", real)) return nullptr;
         return std::make_shared<WitnessedSnapshot>(witness_, std::move(made));
+    }
+    // The view reads the real checkpoint, so the recording has only the view's answers.
+    std::shared_ptr<FrozenView> frozen_view(ViewSource source) override {
+        std::shared_ptr<FrozenView> made;
+        source.checkpoint = real_;
+        witness_.tell("base.frozen_view", [&] { made = real_->frozen_view(std::move(source)); });
+        return std::make_shared<WitnessedView>(witness_, std::move(made));
     }
     std::unique_ptr<IncomingSnapshot> receive() override {
         auto incoming = std::make_unique<WitnessedIncoming>(witness_);

@@ -28,10 +28,14 @@ const contenderName = ({ preview, lease }) => previewOf(preview ?? "") || (lease
  * Outside the folder of locks, a lock's keys have no values. An election and a service registry have keys of the same form, with values.
  * @param {LockRow} row
  */
-const isLock = ({ name, contenders }) => labelOf(name).startsWith(LOCK_PREFIX) || contenders.every(({ size }) => size === 0);
+const isLock = ({ name, holders, waiters = [] }) => labelOf(name).startsWith(LOCK_PREFIX) || [...holders, ...waiters].every(({ size }) => size === 0);
 
 /** @param {KeyRow} row */
 const contenderLink = row => html("a", { class: "mono", href: addressOfKey(labelOf(row.key)) }, contenderName(row));
+
+/** @type {(rows: KeyRow[], more?: boolean) => HTMLElement} */
+const contenderList = (rows, more) =>
+  html("div", {}, ...rows.map(row => html("div", {}, contenderLink(row))), more ? hint("and more") : rows.length ? "" : hint("none"));
 
 /**
  * Shows queues that need not be locks, so it names no holder and offers no release.
@@ -39,9 +43,9 @@ const contenderLink = row => html("a", { class: "mono", href: addressOfKey(label
  */
 function drawOtherQueues(queues) {
   $("other-queues").hidden = !queues.length;
-  patch($("queues"), table([["Prefix"], ["Values, oldest first"]], queues.map(({ name, contenders, more }) => ({
+  patch($("queues"), table([["Prefix"], ["Values, oldest first"]], queues.map(({ name, holders, waiters = [], more_waiters }) => ({
     cells: [html("a", { class: "mono", href: addressOf("keys", { prefix: labelOf(name) }) }, shortened(labelOf(name), 300)),
-      html("div", {}, ...contenders.map(row => html("div", {}, contenderLink(row))), more ? hint("and more") : "")],
+      contenderList([...holders, ...waiters], more_waiters)],
   })), "records"));
 }
 
@@ -121,16 +125,23 @@ class LeasesView {
       this.#place.locks, next === null ? null : labelOf(next), start => this.#address({ locks: start }));
     if (!locks.length) return [html("p", { class: "empty" }, certain ? "No lock is held." : "No lock was found.")];
     const columns = [["Lock"], ["Holder"], ["Waiters"], ["Expires in", "expiry"], ...this.#writes ? [["Action", "action"]] : []];
-    return [table(columns, locks.map(lock => ({ cells: this.#lockCells(lock).slice(0, columns.length) })), "records")];
+    return [table(columns, locks.flatMap(lock => this.#lockRows(lock)).map(cells => ({ cells: cells.slice(0, columns.length) })), "records")];
   }
 
-  /** @param {LockRow} lock */
-  #lockCells({ name, queued, contenders: [holder, ...waiters], more }) {
-    const label = labelOf(name), shown = label.startsWith(LOCK_PREFIX) && !queued ? label.slice(LOCK_PREFIX.length) || label : label;
-    const queue = html("div", {}, ...waiters.map(row => html("div", {}, contenderLink(row))), more ? hint("and more") : waiters.length ? "" : hint("none"));
-    return [html("a", { class: "mono", href: queued ? addressOf("keys", { prefix: label }) : addressOfKey(label) }, shortened(shown, 300)),
-      contenderLink(holder), queued ? queue : this.#watchingWaiters(label), holder.ttl_ms === null ? "never" : expiryCell(holder),
-      this.#button("Release …", () => this.#release(label, labelOf(holder.key)))];
+  /**
+   * Returns the cells of a row for each holder. The last row also lists the waiters.
+   * @param {LockRow} lock
+   */
+  #lockRows({ name, by_prefix, holders, waiters, more_holders, more_waiters }) {
+    const label = labelOf(name), shown = label.startsWith(LOCK_PREFIX) && !by_prefix ? label.slice(LOCK_PREFIX.length) || label : label;
+    const link = () => html("a", { class: "mono", href: by_prefix ? addressOf("keys", { prefix: label }) : addressOfKey(label) }, shortened(shown, 300));
+    const waiting = waiters ? contenderList(waiters, more_waiters) : this.#watchingWaiters(label);
+    if (!holders.length) return [[link(), hint("none"), waiting, "", ""]];
+    return holders.map((holder, index) => {
+      const isLast = index === holders.length - 1;
+      return [link(), contenderList([holder], isLast && more_holders), isLast ? waiting : "", holder.ttl_ms === null ? "never" : expiryCell(holder),
+        this.#button("Release …", () => this.#release(label, labelOf(holder.key)))];
+    });
   }
 
   /**

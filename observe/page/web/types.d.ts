@@ -129,10 +129,13 @@ interface Listing<Row = KeyRow | FolderRow> {
 
 interface LockRow {
   name: Bytes;
-  queued?: boolean;
-  /** The holder is first. */
-  contenders: KeyRow[];
-  more?: boolean;
+  /** The name is the prefix of the contenders' keys. */
+  by_prefix?: boolean;
+  holders: KeyRow[];
+  /** It is absent for a plain lock without a queue. */
+  waiters?: KeyRow[];
+  more_holders?: boolean;
+  more_waiters?: boolean;
 }
 
 interface KeyChange {

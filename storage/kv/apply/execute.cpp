@@ -479,10 +479,13 @@ private:
     CommandOutcome change_keys(const auth::KeyChange& change, const Author& author,
                                std::uint64_t index) {
         const auto configuration = decode_configuration(parts_.progress.configuration.body.view());
-        const auth::Keyring::Occasion occasion{
-            LogIndex(index), author.time(), caller_,
-            configuration ? configuration->voters() : std::vector<NodeId>(),
-            configuration ? signer_retention(*configuration, parts_.old) : auth::SignerRetention()};
+        auth::Keyring::Occasion occasion{LogIndex(index), author.time(), caller_};
+        if (configuration) {
+            occasion.voters = configuration->voters();
+            occasion.signers = signer_retention(*configuration, parts_.old);
+            for (const Member& member : configuration->everybody())
+                occasion.members.push_back(member.node);
+        }
         std::optional<auth::Rejection> rejection;
         if (change.action == auth::Action::account)
             rejection = parts_.keyring.apply(change.account, occasion);

@@ -39,8 +39,9 @@ void add_needs(const Command& command, const commands::Action& action, auth::Nee
         [&](const Transaction& transaction) { add_needs(transaction, needs.role(Role::app)); },
         [&](ApplyToMachine) { needs.role(Role::app).write(client::kMachineKey); },
         [&](const MachinePiece&) { needs.role(Role::operator_).write(client::kMachineKey); },
-        [&](const OneOf<RestoreLease, AnnounceMachine, auth::KeyChange> auto&) {
-            needs.role(Role::admin);
+        [&](const OneOf<RestoreLease, AnnounceMachine> auto&) { needs.role(Role::admin); },
+        [&](const auth::KeyChange& change) {
+            if (change.action != auth::Action::redeem) needs.role(Role::admin);
         }};
     std::visit(add, action);
 }

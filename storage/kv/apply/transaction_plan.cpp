@@ -75,7 +75,7 @@ bool TransactionPlan::plan(const TransactionStep& step, Work& work) {
     const bool returns = step.kind == StepKind::get || step.previous;
     const bool counts = !step.reads() && !step.on_range() && quotas_.cover(step.key);
     std::optional<Held> held = Held();
-    const bool needs_key = step.existing || (step.keep_ttl && parts.version >= kKnowsStrictKeepTtl);
+    const bool needs_key = step.existing || (step.keep_ttl && !parts.old.keep_ttl_creates);
     if (returns || counts || needs_key || step.action() == StepAction::update)
         held = before(step, work);
     if (!held) return false;

@@ -111,6 +111,7 @@ public:
         return cut_.reason == HistoryCut::bytes && only_limit ? HistoryCut::only_limit
                                                               : cut_.reason;
     }
+    const SkippedRevisions& skipped() const { return skipped_; }
     const HistoryLog& log() const { return log_; }
     const CreationLog& creations() const { return creations_; }
     std::uint64_t memory_bytes() const { return log_.memory_bytes() + creations_.memory_bytes(); }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/crc32c.hpp"
+#include "storage/kv/value_checksum.hpp"
 
 namespace raftbus {
 
@@ -131,9 +132,17 @@ void ImageSearch::take(SegmentReader& reader, const IndexEntry& entry) {
 
 ImageSearch::Image ImageSearch::image_of(const ChangeRecord& change) const {
     const KvFound before = change.before.value_or(KvFound());
-    const std::string_view value = query_.keys_only ? "" : before.value;
+    std::string checksum;
+    if (query_.with_crc) {
+        const HistoryValue* const large = change.unread_before;
+        checksum = (large ? ValueChecksum{large->ref.size, large->ref.crc}
+                          : ValueChecksum::of(before.value))
+                       .encode();
+    }
+    const std::string_view value = query_.keys_only ? checksum : before.value;
     Image image{SharedBytes::copy(value), before.revision, before.origin, before.lease};
     image.value_bytes = change.unread_before ? change.unread_before->ref.size : before.size();
+    image.expires_at = before.expires_at;
     if (change.unread_before && !query_.keys_only)
         image.unread = std::make_shared<HistoryValue>(*change.unread_before);
     return image;
@@ -167,7 +176,7 @@ void ImageSearch::remove(Images::iterator image) {
 
 bool ImageSearch::continue_with(const ScanQuery& rest, LogIndex as_of) {
     if (as_of != as_of_ || rest.reverse != query_.reverse || rest.keys_only != query_.keys_only ||
-        rest.with_version != query_.with_version)
+        rest.with_version != query_.with_version || rest.with_crc != query_.with_crc)
         return false;
     const KeyInterval wanted = KeyInterval::of(rest);
     const bool same_end = rest.reverse ? wanted.start == whole_.start : wanted.end == whole_.end;

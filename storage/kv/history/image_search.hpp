@@ -23,7 +23,7 @@ public:
         std::uint64_t segment = 0, revision = 0, page = 0, offset = 0;
     };
     struct Image {
-        SharedBytes value;           // It is empty if the query is for keys only.
+        SharedBytes value;           // For keys only, it is empty or the value's checksum.
         std::uint64_t revision = 0;  // 0 means that the key was absent.
         KeyOrigin origin = {};       // A query for keys only has these two if it asks for versions.
         std::uint64_t lease = 0;
@@ -32,6 +32,7 @@ public:
         // If it is set, only the revision is known. It is also reset when advance() returns true.
         std::optional<RecordPlace> record = {};
         std::uint64_t value_bytes = 0;  // It is known together with `origin`, also for keys only.
+        WallTime expires_at = {};       // It is known together with `origin` too.
 
         std::uint64_t size() const { return unread ? unread->ref.size : value.size(); }
     };

@@ -32,6 +32,13 @@ public:
         return LogIndex(newest.value - std::min(newest.value, count));
     }
 
+    // Returns the end of the last run that overlaps the revisions from `first` to `last`, or 0.
+    LogIndex end_of_overlap(LogIndex first, LogIndex last) const {
+        const auto run = std::ranges::find_if(runs_.rbegin(), runs_.rend(),
+                                              [&](const Run& one) { return one.after < last; });
+        return run != runs_.rend() && run->last >= first ? run->last : LogIndex();
+    }
+
     // The runs end their record, where earlier releases neither write nor read them.
     void append_to(std::string& out) const {
         if (runs_.empty()) return;

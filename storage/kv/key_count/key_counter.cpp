@@ -26,7 +26,7 @@ KeySample KeyCounter::stored_in(KvBase& base, LogIndex applied, std::size_t capa
 
 // A refill that a restart or a snapshot has interrupted starts again at the first key.
 void KeyCounter::replace(KeySample sample) {
-    CHECK(!running_, "jobs end in order, and none begins during an installation");
+    CHECK(!running_, "no job runs during an installation");
     sample_ = std::move(sample);
     phase_ = sample_.refilling() ? Phase::reading : Phase::idle;
     next_.clear();
@@ -42,6 +42,7 @@ void KeyCounter::freeze(KvTable& table, LogIndex applied) {
 
 void KeyCounter::base_written() {
     if (phase_ == Phase::awaits_flush) phase_ = Phase::reading;
+    if (running_) running_->outdated = true;
 }
 
 std::function<void()> KeyCounter::begin_job() {
@@ -70,6 +71,7 @@ void KeyCounter::read(KvBase& base, const std::string& start, unsigned level, Pi
 void KeyCounter::end_job(const KvTable& newest, const KvTable* frozen) {
     const std::shared_ptr<Piece> piece = std::exchange(running_, nullptr);
     CHECK(piece, "a job was begun");
+    if (piece->outdated) return;
     for (const std::string& key : piece->keys) {
         const bool in_newest = newest.find(key) || newest.hides(key);
         const KvTable& table = in_newest || !frozen ? newest : *frozen;

@@ -23,7 +23,7 @@ class KvBase;
 
 class KeyCounter {
 public:
-    // A job ends at either limit, so that a flush waits for a few milliseconds only. Tombstones and
+    // A job ends at either limit, so that few jobs overlap with the end of a flush. Tombstones and
     // overwritten values count as entries, and the last step may pass as many entries again.
     static constexpr std::uint64_t kEntriesPerJob = 4'096;
     static constexpr std::uint64_t kBytesPerJob = 1 << 20;
@@ -51,7 +51,8 @@ public:
     // Returns the next job, or an empty function if no job is due or one is running.
     std::function<void()> begin_job();
     // Adds the keys that the job has found, except those that the tables have deleted. `frozen` may
-    // be null. No flush that ran after the job may have ended.
+    // be null. The job is repeated if a flush has ended meanwhile, whose deletions it may have
+    // missed.
     void end_job(const KvTable& newest, const KvTable* frozen);
 
 private:
@@ -62,6 +63,8 @@ private:
         std::vector<std::string> keys;    // The keys that the sample includes.
         std::optional<std::string> next;  // The next job starts here; nullopt after the last key.
         bool damaged = false;
+        bool outdated =
+            false;  // A flush has ended since the job began. The job ignores this field.
     };
     static void read(KvBase& base, const std::string& start, unsigned level, Piece& piece);
 

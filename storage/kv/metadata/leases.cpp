@@ -171,21 +171,27 @@ std::function<void(KvTable&)> Leases::freeze() {
 }
 
 bool Leases::load(std::string_view name, std::string_view content) {
-    VarintReader in(content);
     if (name.starts_with(kKeySpace)) {
-        const std::uint64_t id = in.number();
+        const std::uint64_t id = VarintReader(content).number();
         if (!find(id)) return false;
         attach(name.substr(1), id);
         return true;
     }
     if (name.size() != 1 + kBigEndianBytes) return false;
     const std::uint64_t id = big_endian_at(name.substr(1));
+    std::optional<Lease> lease = decode(content);
+    if (!lease || held(id)) return false;
+    add(id, *std::move(lease));
+    return true;
+}
+
+std::optional<Leases::Lease> Leases::decode(std::string_view content) {
+    VarintReader in(content);
     Lease lease{in.number(), WallTime(static_cast<std::int64_t>(in.number())),
                 static_cast<std::uint32_t>(in.number())};
     if (!in.done()) lease.evicted_at_seq = in.number();
-    if (!in.ok() || held(id)) return false;
-    add(id, std::move(lease));
-    return true;
+    if (!in.ok()) return std::nullopt;
+    return lease;
 }
 
 }  // namespace raftbus

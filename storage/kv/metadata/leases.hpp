@@ -94,6 +94,8 @@ public:
     std::function<void(KvTable&)> freeze();
     // Loads one such note, the leases first. False if it cannot be read.
     bool load(std::string_view name, std::string_view content);
+    // Returns the lease in the content of a 'u' note, or nullopt if it cannot be read.
+    static std::optional<Lease> decode(std::string_view content);
     static constexpr char kSpace = 'u', kKeySpace = 'w';
 
 private:

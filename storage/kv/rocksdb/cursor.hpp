@@ -15,7 +15,7 @@ namespace raftbus {
 class RocksdbCursor final : public KvCursor {
 public:
     RocksdbCursor(rocksdb::DB& db, const std::string& directory, const ScanQuery& query,
-                  std::uint64_t hidden_max, bool waits_for_disk = true)
+                  std::uint64_t hidden_max, bool writable, bool waits_for_disk = true)
         : directory_(directory), reverse_(query.reverse) {
         if (!waits_for_disk) without_waits_.emplace();
         if (query.end) {
@@ -30,7 +30,7 @@ public:
         options.max_skippable_internal_keys = hidden_max;
         // The last reader of merged files would otherwise unlink them, also on the main thread.
         // RocksDB 7.8 allows this option only for a writable database.
-        options.background_purge_on_iterator_cleanup = true;
+        options.background_purge_on_iterator_cleanup = writable;
         options.fill_cache = query.limit < kBulkScanKeys;
         if (reverse_) {
             start_ = kv::kUserPrefix + std::string(query.start.view());
@@ -66,6 +66,7 @@ public:
     std::string_view value() const override { return found_.value; }
     std::uint64_t revision() const override { return found_.revision; }
     KeyOrigin origin() const override { return found_.origin; }
+    WallTime expires_at() const override { return found_.expires_at; }
 
 private:
     void seek_to(std::string_view key) {

@@ -16,6 +16,8 @@
 
 namespace raftbus::file_format {
 
+inline constexpr int kOpenFilesMin = 20;  // RocksDB accepts no lower limit.
+
 // Returns the filter and the index of the state's tables.
 rocksdb::BlockBasedTableOptions state_tables();
 // Returns those of a flush's table, which lasts only until the next merge.

@@ -26,6 +26,8 @@ struct KvRocksdbOptions {
     // Called when the disk is full, from any thread: frees the reserve of room, for a start all of
     // it. True if there was some to free.
     std::function<bool(bool start)> make_room = [](bool) { return false; };
+    // Called from any thread: takes that reserve back if it was freed. True if it is held now.
+    std::function<bool()> hold_reserve = [] { return true; };
     // Called from any thread when a file of the state could not be written although the disk has
     // room; `what` is the cause and the next step. A node should end the process here. If this
     // returns, the error passes through RocksDB, whose own assertions may end the process.

@@ -75,7 +75,8 @@ rocksdb::Options make_options(const KvRocksdbOptions& ours, const StateMemory& m
     options.statistics = memory.statistics();
     options.level_compaction_dynamic_level_bytes = true;
     options.max_open_files = ours.open_files_max;
-    options.write_buffer_size = 64 << 10;                    // never filled
+    options.max_file_opening_threads = 1;  // RocksDB aborts if it cannot start the further ones.
+    options.write_buffer_size = 64 << 10;  // never filled
     options.manifest_preallocation_size = kRoomBesides / 2;  // a start has no more
     options.max_manifest_file_size = kRoomBesides / 2;  // each flush adds to it, on a full disk too
 #if ROCKSDB_MAJOR >= 11
@@ -124,7 +125,7 @@ std::uint64_t file_bytes_of(const KvTable& table) {
     return bytes;
 }
 
-class RocksdbBase final : public KvBase {
+class RocksdbBase final : public KvBase, public std::enable_shared_from_this<RocksdbBase> {
 public:
     // Opens the database. The error names the directory, the cause and the next step.
     static Result<std::shared_ptr<RocksdbBase>> open(const std::string& directory,
@@ -144,8 +145,9 @@ public:
         const Status known =
             check_cluster_version(directory, progress->configuration.body.view(), ours.versions);
         if (!known) return known.error();
-        return std::shared_ptr<RocksdbBase>(new RocksdbBase(
-            directory, env, merge, options, ours.make_room, std::move(*opened), *progress));
+        return std::shared_ptr<RocksdbBase>(new RocksdbBase(directory, env, merge, options,
+                                                            ours.make_room, ours.hold_reserve,
+                                                            std::move(*opened), *progress));
     }
 
     std::optional<KvFound> find(std::string_view key) override {
@@ -175,12 +177,14 @@ public:
     std::uint64_t find_cost() const override { return 4 * Work::kFind; }
 
     std::unique_ptr<KvCursor> cursor(const ScanQuery& query, std::uint64_t hidden_max) override {
-        return std::make_unique<RocksdbCursor>(*db_, directory_, query, hidden_max);
+        return std::make_unique<RocksdbCursor>(*db_, directory_, query, hidden_max,
+                                               /*writable=*/!checkpoint_);
     }
 
     std::unique_ptr<KvCursor> cached_cursor(const ScanQuery& query,
                                             std::uint64_t hidden_max) override {
         return std::make_unique<RocksdbCursor>(*db_, directory_, query, hidden_max,
+                                               /*writable=*/!checkpoint_,
                                                /*waits_for_disk=*/false);
     }
 
@@ -193,16 +197,23 @@ public:
 
     void each_note(char space, const UseNote& use) override {
         const std::string begin(1, space), end(1, static_cast<char>(space + 1));
-        const rocksdb::Slice end_slice = end;
+        each_note_between(begin, end, [&](std::string_view name, std::string_view content) {
+            use(name, content);
+            notes_ +=
+                space != ValueRef::kSpace && space != Leases::kSpace && space != Leases::kKeySpace;
+            return true;
+        });
+    }
+
+    void each_note_between(std::string_view first, std::string_view end,
+                           const VisitNote& use) override {
+        const rocksdb::Slice end_slice = slice(end);
         rocksdb::ReadOptions options = iterator_options();
         options.iterate_upper_bound = &end_slice;
         options.fill_cache = false;
         const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
-        for (at->Seek(begin); at->Valid(); at->Next()) {
-            use(view(at->key()), view(at->value()));
-            notes_ +=
-                space != ValueRef::kSpace && space != Leases::kSpace && space != Leases::kKeySpace;
-        }
+        at->Seek(slice(first));
+        while (at->Valid() && use(view(at->key()), view(at->value()))) at->Next();
         require_read(directory_, at->status());
     }
 
@@ -249,45 +260,58 @@ public:
                change_files([&] { return segment_files::remove(*db_, first, last); });
     }
 
-    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
-                                       const SnapshotOptions& options) override {
-        if (options.merged) merge_.run_if_cheap(*db_, room_finder());
-        // Several may exist at a time: one for peers, one for a backup.
-        const std::string copy = directory_ + std::string(state_directory::kSnapshotSuffix) +
-                                 std::to_string(++snapshots_made_);
-        remove_directory(copy);
+    OpenCheckpoint checkpoint() override {
+        // Several may exist at a time: one for peers, one for a backup, and one for each view.
+        const auto copy = std::make_shared<OwnedDirectory>(
+            directory_ + std::string(state_directory::kSnapshotSuffix) +
+            std::to_string(++snapshots_made_));
+        remove_directory(copy->path());
         rocksdb::Checkpoint* raw = nullptr;
         require(directory_, rocksdb::Checkpoint::Create(db_.get(), &raw));
-        const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
-        if (!find_room(directory_, 0, make_room_)) return nullptr;
-        rocksdb::Status status = checkpoint->CreateCheckpoint(copy);
-        ::chmod(copy.c_str(), 0750);  // An embedded node does not choose its umask.
-        if (status.ok() && !options.with_history && segment_files::exist(*db_, 0, UINT64_MAX))
-            status = segment_files::remove_from_copy(options_, copy);
-        if (status.IsNoSpace()) {
-            remove_directory(copy);
-            return nullptr;
-        }
+        const std::unique_ptr<rocksdb::Checkpoint> links(raw);
+        if (!find_room(directory_, 0, make_room_)) return {};
+        const rocksdb::Status status = links->CreateCheckpoint(copy->path());
+        ::chmod(copy->path().c_str(), 0750);  // An embedded node does not choose its umask.
+        if (status.IsNoSpace()) return {};
         require(directory_, status);
-        // Only the small list of files is verified here; each file before its first byte is sent.
-        const Result<KvProgress> progress = read_copy(copy, nullptr);
-        if (!progress || progress->applied != progress_.applied) {
-            remove_directory(copy);
-            throw_damaged(directory_,
-                          progress ? "its copy is of another entry" : progress.error().message);
-        }
+        return [state = shared_from_this(), copy, applied = progress_.applied] {
+            return state->open_checkpoint(copy, applied);
+        };
+    }
+
+    std::shared_ptr<Snapshot> snapshot(std::shared_ptr<Attachments> attachments,
+                                       const SnapshotOptions& options) override {
+        CHECK(checkpoint_ && db_, "a snapshot is made of a checkpoint, and only once");
+        const std::string& copy = checkpoint_->path();
+        auto segments = segment_files::by_file_name(*db_);
+        const bool drops_history = !options.with_history && !segments.empty();
+        const bool merges = options.merged && is_cheap_to_merge(*db_);
+        db_.reset();
+        const rocksdb::Status status = trim_checkpoint(drops_history, merges);
+        if (status.IsNoSpace()) return nullptr;
+        require(directory_, status);
         if (attachments)
             attachments->read_history_from(segment_files::open_copy(env_, options_, copy));
-        return std::make_shared<DirectorySnapshot>(
-            copy, progress_.applied,
-            [env = env_, options = options_, directory = directory_,
-             segments = segment_files::by_file_name(*db_)](const std::string& file) {
-                const auto verify_file = [&] { verify(options, directory, file); };
-                const auto segment = segments.find(std::filesystem::path(file).filename());
-                if (segment == segments.end()) return verify_file();
-                within_segment(segment->second, verify_file);
-            },
-            std::move(attachments));
+        // Each file is verified before its first byte is sent.
+        auto verify_file = [env = env_, options = options_, directory = directory_,
+                            segments = std::move(segments)](const std::string& file) {
+            const auto check = [&] { verify(options, directory, file); };
+            const auto segment = segments.find(std::filesystem::path(file).filename());
+            if (segment == segments.end()) return check();
+            within_segment(segment->second, check);
+        };
+        return std::make_shared<DirectorySnapshot>(checkpoint_->release(), progress_.applied,
+                                                   std::move(verify_file), std::move(attachments));
+    }
+
+    // Like the history, a sort leaves the reserve and a margin for the writes of clients.
+    SortSpace sort_space() override {
+        CHECK(checkpoint_, "a view is made of a checkpoint");
+        const auto has_room = [copy = checkpoint_->path(),
+                               hold = hold_reserve_](std::uint64_t bytes) {
+            return hold() && segment_files::has_space(copy, bytes + kRoomBesides, 0);
+        };
+        return {checkpoint_->path(), has_room};
     }
 
     std::unique_ptr<IncomingSnapshot> receive() override {
@@ -308,7 +332,7 @@ public:
             auto db = open_database(intake.directory(), options_, make_room_);
             if (!db) return db.error();
             RocksdbBase incoming(intake.directory(), env_, merge_, options_, make_room_,
-                                 std::move(*db), *fits);
+                                 hold_reserve_, std::move(*db), *fits);
             if (Status adopted = adopt(incoming, intake); !adopted) return adopted;
         }
         std::ofstream(mark(intake.directory())) << last.index.value << "\n";
@@ -329,15 +353,49 @@ public:
 private:
     RocksdbBase(std::string directory, std::shared_ptr<rocksdb::Env> env, RoomMerge merge,
                 rocksdb::Options options, std::function<bool(bool)> make_room,
-                std::unique_ptr<rocksdb::DB> db, const KvProgress& progress)
+                std::function<bool()> hold_reserve, std::unique_ptr<rocksdb::DB> db,
+                const KvProgress& progress)
         : directory_(std::move(directory)),
           env_(std::move(env)),
           merge_(std::move(merge)),
           options_(std::move(options)),
           make_room_(std::move(make_room)),
+          hold_reserve_(std::move(hold_reserve)),
           db_(std::move(db)),
           progress_(progress),
           installed_(std::filesystem::exists(mark(directory_))) {}
+
+    // Any thread may call it, because it uses only constant members.
+    std::shared_ptr<KvBase> open_checkpoint(std::shared_ptr<OwnedDirectory> copy,
+                                            EntryId applied) const {
+        rocksdb::Options options = options_;
+        options.max_open_files = file_format::kOpenFilesMin;
+        options.disable_auto_compactions = true;
+        options.sst_file_manager = nullptr;
+        std::unique_ptr<rocksdb::DB> db;
+        const rocksdb::Status opened = file_format::open_read_only(options, copy->path(), db);
+        if (!opened.ok()) throw_damaged(directory_, opened.ToString());
+        const Result<KvProgress> progress = read_progress(*db, copy->path());
+        if (!progress) throw_damaged(directory_, progress.error().message);
+        if (progress->applied != applied) throw_damaged(directory_, "its copy is of another entry");
+        const std::shared_ptr<RocksdbBase> base(new RocksdbBase(directory_, env_, merge_, options,
+                                                                make_room_, hold_reserve_,
+                                                                std::move(db), *progress));
+        base->checkpoint_ = std::move(copy);
+        return base;
+    }
+
+    // The history of a checkpoint without segments begins at its last revision.
+    rocksdb::Status trim_checkpoint(bool drops_history, bool merges) const {
+        if (!drops_history && !merges) return rocksdb::Status::OK();
+        if (!find_room(directory_, 0, make_room_)) return rocksdb::Status::NoSpace();
+        std::unique_ptr<rocksdb::DB> db;
+        rocksdb::Status status = file_format::open(options_, checkpoint_->path(), db);
+        if (status.ok() && drops_history) status = segment_files::remove(*db, 0, UINT64_MAX);
+        // A merge that fails changes nothing.
+        if (status.ok() && merges) merge_keys(*db).PermitUncheckedError();
+        return status;
+    }
 
     RoomMerge::FindRoom room_finder() const {
         return [this](std::uint64_t bytes) { return find_room(directory_, bytes, make_room_); };
@@ -377,7 +435,13 @@ private:
         if (const auto newer = file_format::newer_tables(directory))
             return Error{*newer, /*newer_format=*/true};
         std::unique_ptr<rocksdb::DB> db;
-        const rocksdb::Status status = file_format::open(options, directory, db);
+        // RocksDB looks for the file with access(), which ignores the capabilities of the process.
+        // It would replace a state that it cannot see by an empty one.
+        rocksdb::Options used = options;
+        std::error_code ignored;
+        if (std::filesystem::exists(directory + "/CURRENT", ignored))
+            used.create_if_missing = false;
+        const rocksdb::Status status = file_format::open(used, directory, db);
         if (const auto newer = file_format::newer_manifest(directory, status))
             return Error{*newer, /*newer_format=*/true};
         if (!status.ok()) return Error{explain(directory, status)};
@@ -409,16 +473,17 @@ private:
         return progress;
     }
 
-    // Opens a copy of a state, or another node's. Verifies the checksums of its blocks into
-    // `whole`, unless that is null.
-    Result<KvProgress> read_copy(const std::string& copy, rocksdb::Status* whole) {
+    // Opens another node's state, and verifies the checksums of its blocks.
+    Result<KvProgress> read_copy(const std::string& copy) {
         std::unique_ptr<rocksdb::DB> db;
         const rocksdb::Status opened = file_format::open_read_only(options_, copy, db);
         if (const auto newer = file_format::newer_manifest(copy, opened))
             return Error{*newer, /*newer_format=*/true};
         if (!opened.ok()) return Error{opened.ToString()};
-        if (whole) *whole = db->VerifyChecksum();
-        return read_progress(*db, copy);
+        const rocksdb::Status whole = db->VerifyChecksum();
+        Result<KvProgress> progress = read_progress(*db, copy);
+        if (progress && !whole.ok()) return Error{whole.ToString()};
+        return progress;
     }
 
     // Throws StateDamaged if the file does not hold what was written to it.
@@ -436,10 +501,8 @@ private:
                                       std::optional<std::uint64_t> digest) {
         if (const auto newer = file_format::newer_tables(incoming))
             return Error{*newer, /*newer_format=*/true};
-        rocksdb::Status whole;
-        const Result<KvProgress> progress = read_copy(incoming, &whole);
+        const Result<KvProgress> progress = read_copy(incoming);
         if (!progress) return progress.error();
-        if (!whole.ok()) return Error{whole.ToString()};
         if (progress->applied != last)
             return Error{"it does not end with the entry that was announced"};
         if (digest && *digest != progress->digest)
@@ -480,8 +543,10 @@ private:
             if (status.ok()) status = put(writer);
             if (status.ok()) status = writer.Finish();  // syncs the file
             rocksdb::IngestExternalFileOptions ingest;
-            ingest.move_files = true;           // a hard link, synced, then the manifest, synced
+            ingest.move_files = true;  // a hard link, synced, then the manifest, synced
+#if ROCKSDB_MAJOR < 8
             ingest.write_global_seqno = false;  // the file is not modified
+#endif
             if (status.ok()) status = db_->IngestExternalFile({file}, ingest);
             std::error_code ignored;
             if (!status.ok()) std::filesystem::remove(file, ignored);
@@ -524,6 +589,8 @@ private:
     const RoomMerge merge_;
     const rocksdb::Options options_;
     const std::function<bool(bool)> make_room_;
+    const std::function<bool()> hold_reserve_;
+    std::shared_ptr<OwnedDirectory> checkpoint_;  // It holds db_ if this base is a checkpoint.
     std::unique_ptr<rocksdb::DB> db_;
     KvProgress progress_;  // as last written or installed
     bool installed_;

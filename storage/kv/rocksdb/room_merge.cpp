@@ -25,6 +25,21 @@ constexpr std::uint64_t kCheapMergeBytes = 64 << 20, kAffordableMergeBytes = 1 <
 
 }  // namespace
 
+bool is_cheap_to_merge(rocksdb::DB& db) {
+    const MergedFiles files(db);
+    std::error_code unknown;  // counts as room
+    const bool has_room =
+        std::filesystem::space(db.GetName(), unknown).available >= kShortOfRoom + files.bytes;
+    const std::uint64_t bytes_max = files.many_deleted() ? kAffordableMergeBytes : kCheapMergeBytes;
+    return has_room && files.count > 1 && files.bytes <= bytes_max;
+}
+
+rocksdb::Status merge_keys(rocksdb::DB& db) {
+    rocksdb::CompactRangeOptions all;
+    all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    return db.CompactRange(all, &MergedFiles::kFirstKey, nullptr);
+}
+
 // The disk as the manager sees it.
 class RoomMerge::Room final : public rocksdb::FileSystemWrapper {
 public:
@@ -64,16 +79,6 @@ void RoomMerge::run_if_due(rocksdb::DB& db, const FindRoom& find_room) const {
     if (files.in_level_0 >= kSmallFilesMax) merge_newest(db, find_room);
 }
 
-void RoomMerge::run_if_cheap(rocksdb::DB& db, const FindRoom& find_room) const {
-    const MergedFiles files(db);
-    std::error_code unknown;  // counts as room
-    const bool has_room =
-        std::filesystem::space(db.GetName(), unknown).available >= kShortOfRoom + files.bytes;
-    const std::uint64_t bytes_max = files.many_deleted() ? kAffordableMergeBytes : kCheapMergeBytes;
-    if (has_room && files.count > 1 && files.bytes <= bytes_max)
-        merge_all(db, files.live_bytes(), find_room);
-}
-
 // Each flush adds a file to level 0, also while the disk has no room for a merge with the large
 // files beneath, or while such a merge runs. The newest files are then merged with each other,
 // because a read may have to ask each of them. RocksDB 7.8 never does that with ingested files.
@@ -97,8 +102,6 @@ void RoomMerge::merge_newest(rocksdb::DB& db, const FindRoom& find_room) const {
 
 void RoomMerge::merge_all(rocksdb::DB& db, std::uint64_t live_bytes,
                           const FindRoom& find_room) const {
-    rocksdb::CompactRangeOptions all;
-    all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
     // The log may take back the room that was found, and no further flush need come.
     for (int attempt = 0; attempt < kAttempts; ++attempt) {
         // A merge that is under way may hold all the room, until it fails.
@@ -106,7 +109,7 @@ void RoomMerge::merge_all(rocksdb::DB& db, std::uint64_t live_bytes,
         room_->found = find_room(live_bytes + live_bytes / 4);
         db.ContinueBackgroundWork().PermitUncheckedError();
         if (!room_->found) return;
-        const rocksdb::Status merged = db.CompactRange(all, &MergedFiles::kFirstKey, nullptr);
+        const rocksdb::Status merged = merge_keys(db);
         room_->found = false;
         if (!merged.IsNoSpace()) return;
     }

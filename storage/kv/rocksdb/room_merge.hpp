@@ -16,6 +16,11 @@
 
 namespace raftbus {
 
+// Returns true for a small state, or one with many deleted keys, if the disk has room for a copy.
+bool is_cheap_to_merge(rocksdb::DB& db);
+// Merges all files but those of the history, and waits for that.
+rocksdb::Status merge_keys(rocksdb::DB& db);
+
 // Copies share one manager of files.
 class RoomMerge {
 public:
@@ -34,8 +39,6 @@ public:
     // Has the files merged if a quarter of the keys is deleted. That happens in the background,
     // unless room is short. Also merges the newest small files if they pile up in level 0.
     void run_if_due(rocksdb::DB& db, const FindRoom& find_room) const;
-    // Merges a small state, or one with many deleted keys, if that takes a few seconds at most.
-    void run_if_cheap(rocksdb::DB& db, const FindRoom& find_room) const;
 
 private:
     class Room;

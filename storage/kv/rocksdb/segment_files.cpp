@@ -19,9 +19,7 @@ class CopiedSegments final : public SegmentSource {
 public:
     CopiedSegments(std::shared_ptr<rocksdb::Env> env, rocksdb::Options options,
                    std::string directory)
-        : env_(std::move(env)), options_(std::move(options)), directory_(std::move(directory)) {
-        options_.max_open_files = kOpenFilesMin;
-    }
+        : env_(std::move(env)), options_(std::move(options)), directory_(std::move(directory)) {}
 
     std::optional<std::string> read_block(std::uint64_t segment, std::uint64_t block) override {
         if (!db_) require_read(directory_, file_format::open_read_only(options_, directory_, db_));
@@ -29,8 +27,6 @@ public:
     }
 
 private:
-    static constexpr int kOpenFilesMin = 20;  // RocksDB accepts no lower limit.
-
     const std::shared_ptr<rocksdb::Env> env_;  // The options point to it.
     rocksdb::Options options_;
     const std::string directory_;
@@ -70,14 +66,6 @@ rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,
     for (std::size_t block = 0; block < blocks.size() && status.ok(); ++block)
         status = writer.Put(kv::name_of_block(segment, block), slice(blocks[block]));
     return status;
-}
-
-rocksdb::Status remove_from_copy(rocksdb::Options options, const std::string& directory) {
-    options.disable_auto_compactions = true;
-    options.sst_file_manager = nullptr;
-    std::unique_ptr<rocksdb::DB> db;
-    const rocksdb::Status opened = file_format::open(options, directory, db);
-    return opened.ok() ? remove(*db, 0, UINT64_MAX) : opened;
 }
 
 std::map<std::string, std::uint64_t> by_file_name(rocksdb::DB& db) {

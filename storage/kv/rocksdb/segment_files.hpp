@@ -34,9 +34,6 @@ std::unique_ptr<SegmentSource> open_copy(std::shared_ptr<rocksdb::Env> env,
 rocksdb::Status put(rocksdb::SstFileWriter& writer, std::uint64_t segment,
                     std::span<const std::string_view> blocks);
 
-// Removes all segments from a checkpoint. Its history then begins at its last revision.
-rocksdb::Status remove_from_copy(rocksdb::Options options, const std::string& directory);
-
 // Returns the segment of each file that holds one, by the name of the file without its directory.
 std::map<std::string, std::uint64_t> by_file_name(rocksdb::DB& db);
 

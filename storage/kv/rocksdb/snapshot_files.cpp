@@ -79,6 +79,11 @@ void sync_directory(const std::string& directory) {
     sync_path(directory, O_RDONLY | O_DIRECTORY);
 }
 
+OwnedDirectory::~OwnedDirectory() {
+    std::error_code ignored;  // The next start removes leftovers.
+    if (!path_.empty()) fs::remove_all(path_, ignored);
+}
+
 // ---- sending
 
 DirectorySnapshot::DirectorySnapshot(std::string directory, EntryId last, Verify verify,
@@ -87,7 +92,7 @@ DirectorySnapshot::DirectorySnapshot(std::string directory, EntryId last, Verify
       last_(last),
       verify_(std::move(verify)),
       attachments_(std::move(attachments)) {
-    for (const auto& entry : fs::directory_iterator(directory_))
+    for (const auto& entry : fs::directory_iterator(directory_.path()))
         if (entry.is_regular_file())
             parts_.push_back({0, entry.file_size(), entry.path().filename().string()});
     std::ranges::sort(parts_, {}, &Part::path);
@@ -106,14 +111,9 @@ DirectorySnapshot::DirectorySnapshot(std::string directory, EntryId last, Verify
     size_ = list_.size();
     for (Part& part : parts_) {
         part.begin = size_;
-        part.path = directory_ + "/" + part.path;
+        part.path = directory_.path() + "/" + part.path;
         size_ += part.size;
     }
-}
-
-DirectorySnapshot::~DirectorySnapshot() {
-    std::error_code ignored;  // the next start removes leftovers
-    fs::remove_all(directory_, ignored);
 }
 
 std::string DirectorySnapshot::read(std::uint64_t offset, std::size_t count) {

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/os/posix_calls.hpp"
@@ -27,6 +28,20 @@ void move_directory(const std::string& from, const std::string& to);
 // Makes it durable that files were created, renamed or removed in it. Throws DiskFailed.
 void sync_directory(const std::string& directory);
 
+// Removes a directory at its own end, unless it has passed the directory on.
+class OwnedDirectory {
+public:
+    explicit OwnedDirectory(std::string path) : path_(std::move(path)) {}
+    OwnedDirectory(OwnedDirectory&&) = delete;
+    ~OwnedDirectory();
+
+    const std::string& path() const { return path_; }
+    std::string release() { return std::exchange(path_, {}); }
+
+private:
+    std::string path_;
+};
+
 // The files of a directory that does not change, in the order of their names; then the attachments,
 // named like value files that are numbered from 0.
 class DirectorySnapshot final : public Snapshot {
@@ -35,7 +50,6 @@ public:
     using Verify = std::function<void(const std::string& file)>;
     DirectorySnapshot(std::string directory, EntryId last, Verify verify = {},
                       std::shared_ptr<Attachments> attachments = nullptr);
-    ~DirectorySnapshot() override;
 
     EntryId last() const override { return last_; }
     std::uint64_t size() const override { return size_; }
@@ -51,7 +65,7 @@ private:
     };
     void read_part(Part& part, std::uint64_t from, std::size_t count, std::string& out);
 
-    const std::string directory_;
+    const OwnedDirectory directory_;
     const EntryId last_;
     const Verify verify_;
     const std::shared_ptr<Attachments> attachments_;

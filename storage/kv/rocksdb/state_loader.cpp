@@ -3,6 +3,7 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/sst_file_writer.h>
+#include <rocksdb/version.h>
 
 #include <filesystem>
 #include <optional>
@@ -61,7 +62,9 @@ public:
         writer_.reset();
         rocksdb::IngestExternalFileOptions ingest;
         ingest.move_files = true;
+#if ROCKSDB_MAJOR < 8
         ingest.write_global_seqno = false;
+#endif
         require(directory_, db_.IngestExternalFile({path_}, ingest));
     }
 

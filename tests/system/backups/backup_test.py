@@ -63,7 +63,7 @@ class Backups(unittest.TestCase):
                 report = json.loads(self.done(old, "backup", file, "-o", "json", at=2).stdout)
                 return old.wait_until_equal()["applied"] == before["applied"] and (report, before["digest"])
             made, digest = eventually(backup_between_two_ticks, "no entry is applied during a backup")
-            self.assertFalse(file.with_name("backup.rbb.part").exists())
+            self.assertEqual(list(file.parent.glob("*.part")), [])
             self.assertEqual(made["digest"], digest)
             verified = json.loads(raftbus("backup", "--verify", file, "-o", "json").stdout)
             self.assertEqual(verified["keys"], 6)

@@ -79,7 +79,7 @@ class DataFiles(unittest.TestCase):
         self.assertEqual((backup.read_bytes(), export.read_bytes()), before)
         for _ in range(2):  # A report replaces an earlier report.
             self.assertEqual(exit_of("import", "--from", "redis", DUMPS / "redis-7.0.rdb", "--dry-run",
-                                     "--report", report), 0)
+                                     "--accept-loss", "--report", report), 0)
             self.assertIn("reason", report.read_text())
 
     def test_each_json_format_is_read_however_it_was_saved(self) -> None:
@@ -132,6 +132,17 @@ class DataFiles(unittest.TestCase):
         steps = (b'[{"op": "set", "Key": "n", "value": 3, "if_absent": false},'
                  b' {"op": "INCREMENT", "key": "n", "by": "-1"}]')
         self.assertEqual(self.outcome(steps, "txn")[0], {b"n": b"2"})
+
+    def test_a_line_may_be_longer_than_one_read(self) -> None:
+        values = {"text": 'é"\n😀'.encode() * 30_000, "binary": bytes(range(256)) * 2_500, "short": b"v"}
+        lines = [{"key": "text", "value": values["text"].decode(), "revision": 1, "ttl_ms": 3_600_000},
+                 {"key": "binary", "value": {"base64": base64.b64encode(values["binary"]).decode()}},
+                 {"key": "short", "value": "v"}]
+        for ensure_ascii in True, False:
+            data = "\n".join(json.dumps(line, ensure_ascii=ensure_ascii) for line in lines).encode()
+            keys, _ = self.outcome(data, "import", "--keep-revisions")
+            self.assertTrue(keys == {key.encode(): value for key, value in values.items()})
+            self.assertGreater(self.client.done("GET", key="text", with_ttl=True)["ttl_ms"], 0)
 
     def test_a_character_may_span_two_reads_of_utf16(self) -> None:
         for key in "k", "kk":

@@ -108,6 +108,8 @@ class Mirrors(unittest.TestCase):
         with self.running() as mirror:
             self.reach(mirror, 1)
             self.source.ask(1, "INCARNATE")
+            self.assertIn("the source was restored or recovered", mirror.communicate()[1])
+        with self.running("--replace") as mirror:
             self.reach(mirror, write(self.source, ("DELETE", {"key": b"a/comes"})))
             write(self.source, ("SET", {"key": b"a/brief", "value": b"", "ttl_ms": 1}))
             eventually(lambda: b"a/brief" not in contents(self.source), "the key expires")

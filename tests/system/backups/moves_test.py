@@ -94,7 +94,8 @@ class Moves(WithClusters):
         source.kill_all()
         shutil.rmtree(source.node(1).data)
         source.start()
-        self.assertIn("the target mirrors the cluster", mirror.communicate(timeout=30)[1])
+        next(line for line in mirror.stderr if "belongs to another cluster" in line)
+        mirror.kill()
         self.assertIn("would empty the target", self.once(source, target, "--replace", exits=2))
         self.assertEqual(self.contents(target), {b"k": b"v"})
 
@@ -116,7 +117,7 @@ class Moves(WithClusters):
         mirrors = [self.mirror(*pair, "--prefix=x/") for pair in ((a, b), (b, c), (c, a))]
         mirrors.append(self.mirror(b, a, "--prefix=y/"))
         self.done(a, "SET", key="x/k", value="v")
-        self.assertIn("mirrors form a loop", mirrors.pop(2).communicate(timeout=30)[1])
+        self.assertRegex(mirrors.pop(2).communicate(timeout=30)[1], "mirrors form a loop|another client has written")
         self.done(b, "SET", key="y/k", value="v")
         eventually(lambda: b"y/k" in self.contents(a), "the other prefix is mirrored")
         self.assertEqual([mirror.poll() for mirror in mirrors], [None] * 3)

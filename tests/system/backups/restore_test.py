@@ -78,12 +78,30 @@ class Restores(WithClusters):
         self.cli(new, "restore", self.file, "--force")
         self.assertEqual(self.contents(new), self.contents(old))
 
+    def test_keys_share_transactions_but_contenders_for_a_lock_do_not(self) -> None:
+        old, new = self.cluster(), self.cluster()
+        lease = self.done(old, "LEASE", ttl_ms=HOUR_MS)["lease"]
+        lifetimes: list[dict[str, int]] = [{}, {"ttl_ms": HOUR_MS}]
+        self.done(old, "TXN", then=[dict(op="SET", key=f"k/{number:03}", value=f"{number}", **lifetimes[number % 2])
+                                    for number in range(300)])
+        for contender in "mutex/1", "mutex/2":
+            self.done(old, "SET", key=contender, value="", lease=lease)
+        self.cli(old, "backup", self.file)
+        for options, transactions in ([], 3), (["--force", "--window", "50"], 6):
+            restored = json.loads(self.cli(new, "restore", self.file, "-o", "json", *options).stdout)
+            self.assertEqual((restored["written"], restored["with_ttl"], restored["keys"]), (302, 152, 302))
+            self.assertEqual((self.contents(new), self.leases(new), set(self.ttls(new))),
+                             (self.contents(old), self.leases(old), set(self.ttls(old))))
+            revisions = {revision for _, _, revision in self.done(new, "SCAN", prefix="")["items"]}
+            self.assertEqual(len(revisions), transactions + 2)
+            self.done(new, "DELETE", prefix="mutex/")  # A restore never overwrites a held lock.
+
     def test_revisions_that_cannot_be_raised_stop_it_unless_they_are_kept(self) -> None:
         old, new = self.cluster(), self.cluster()
         self.done(old, "SET", key="k", value="v")
         self.cli(old, "backup", self.file)
         self.done(new, "INCARNATE", above=2**52 - 1)
-        self.assertIn("no key was written", self.cli(new, "restore", self.file, "--above", 5, exits=2).stderr)
+        self.assertIn("nothing was written", self.cli(new, "restore", self.file, "--above", 5, exits=2).stderr)
         self.assertIn("--keep-revisions", self.cli(new, "restore", self.file, exits=2).stderr)
         self.cli(new, "restore", self.file, "--keep-revisions")
         self.assertEqual(self.contents(new), {b"k": b"v"})
@@ -232,15 +250,16 @@ class Restores(WithClusters):
 class Copies(WithClusters):
     def test_files_and_the_temporary_directory_are_private(self) -> None:
         cluster = self.cluster()
-        self.done(cluster, "SET", key="secret", value="x" * 500_000)
+        for key in "secret", "second":
+            self.done(cluster, "SET", key=key, value="x" * 500_000)
         export, report, tmp = self.home / "export", self.home / "report", self.home / "tmp"
         export.touch(0o644)
         tmp.mkdir()
         self.cli(cluster, "backup", self.file)
         self.cli(cluster, "export", export, "--force")
         self.cli(cluster, "import", export, "--report", report)
-        with subprocess.Popen(self.command(cluster, "export", "--tmp", tmp), stdout=subprocess.PIPE,
-                              stderr=subprocess.DEVNULL, umask=0o022) as blocked:
+        with subprocess.Popen(self.command(cluster, "export", "--backup", self.file, "--tmp", tmp),
+                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, umask=0o022) as blocked:
             blocked.stdout.read(1)
             modes = [stat.S_IMODE(path.stat().st_mode) for path in (self.file, export, report, *tmp.iterdir())]
             blocked.communicate()

@@ -70,8 +70,8 @@ class Undo(WithClusters):
         self.done(self.node, "TXN", then=[dict(op="SET", key=f"k{n}", value="v") for n in range(600)])
         mistake = self.done(self.node, "DELETE", prefix="k")["revision"]
         self.done(self.node, "QUOTA", prefix="k", keys_max=550)
-        self.assertRegex(self.cli(self.node, "undo", mistake, exits=2).stderr,
-                         "(?s)512 of 600 keys.*remove the cause, and repeat the command")
+        self.assertRegex(self.cli(self.node, "undo", mistake, exits=5).stderr,
+                         "(?s)512 keys are undone.*remove the cause, and repeat the command")
         self.done(self.node, "QUOTA", prefix="k", keys_max=0)
         self.assertIn("undone 88", self.cli(self.node, "undo", mistake).stdout)
         self.assertEqual(len(self.contents(self.node)), 600)

@@ -23,11 +23,12 @@ from harness.cluster import PROGRAM, ROOT, Cluster, eventually
 from client_libraries.long_count_proxy import long_count_proxy
 from client_libraries.lossy_proxy import lossy_proxy
 from user_machine.machines import with_machine
+from observability.metrics_test import figure
 from process.configuration_test import ENCODINGS
 from process.names_test import machines
 from harness.namespaces import WORKSTATION
 from client_libraries.recipes_test import LIMIT
-from client_libraries.scenarios import Scenarios
+from client_libraries.scenarios import Program, QueueScenarios, Scenarios
 from harness.secure import SecureCluster
 from client_libraries.shrinking_proxy import shrinking_proxy
 from client_libraries.torture import torture
@@ -45,6 +46,11 @@ class Package(Scenarios):
 
     @classmethod
     def setUpClass(cls):
+        cls.set_up_package()
+        cls.start_during_a_long_election()
+
+    @classmethod
+    def set_up_package(cls):
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.source = shutil.copytree(ROOT / "clients" / (cls.FOLDER or cls.NAME), folder / "source",
                                      ignore=BUILT)
@@ -59,7 +65,6 @@ class Package(Scenarios):
             (cls.app / f"example{number}.{cls.SUFFIX}").write_text(code)
             cls.examples[f"example{number}.{cls.SUFFIX}"] = output
         cls.install()
-        cls.start_during_a_long_election()
 
     @classmethod
     def start_during_a_long_election(cls):
@@ -166,7 +171,7 @@ class Package(Scenarios):
         print(torture(self.command(f"torture.{self.SUFFIX}"), cwd=self.app, env=self.environment))
 
 
-class ScriptPackage(Package):
+class ScriptPackage(Package, QueueScenarios):
     """What is asked of the packages for Python and JavaScript in addition."""
 
     def test_usage(self):
@@ -210,11 +215,35 @@ class ScriptPackage(Package):
                 self.assertIn("cannot use the key file", outcome)
                 self.assertIn(outcome, cluster.cli("no-op", key=file, exits=2))
 
+    def test_the_narrowest_permission_for_a_lock_covers_its_queue(self):
+        (self.app / f"locks.{self.SUFFIX}").write_text({
+            "py": "import sys, raftbus\nwith raftbus.SyncClient(timeout=30) as client:\n"
+                  "    with client.lock(sys.argv[1]):\n        pass\n",
+            "mjs": "import { Client } from 'raftbus';\nusing client = new Client({ timeoutMs: 30_000 });\n"
+                   "await client.lock(process.argv[2], () => {});\n"}[self.SUFFIX])
+        with SecureCluster(1) as cluster:
+            cluster.add("app", "--write", "lock/job")
+            command = self.command(f"locks.{self.SUFFIX}")
+            variables = {"RAFTBUS_ENDPOINTS": cluster.node(1).client, "RAFTBUS_KEY": cluster.file("app")}
+            self.call(*command, "job", **variables)
+            with self.assertRaisesRegex(AssertionError, "UNAUTHORIZED.*raftbus keys grant app --lock"):
+                self.call(*command, "other", **variables)
+
     def test_elections_and_local_copies(self):
         with Cluster(1) as cluster:
             cluster.wait_until_ready()
             cluster.wait_for_version()
             self.call(*self.command(f"patterns_test.{self.SUFFIX}"), RAFTBUS_ENDPOINTS=cluster.node(1).client)
+
+    def test_registrations_connection_states_and_the_test_kit(self):
+        self.call(*self.command(f"services_test.{self.SUFFIX}"), RAFTBUS_BIN=PROGRAM)
+
+    def test_the_page_on_testing(self):
+        page = (ROOT / "docs/clients/testing.md").read_text()
+        file = self.app / f"page_test.{self.SUFFIX}"
+        file.write_text("".join(re.findall(rf"```{self.NAME}\n(.*?)```", page, re.DOTALL)))
+        runner = {"py": ("/usr/bin/python3", "-m", "pytest"), "mjs": ("node", "--test")}[self.SUFFIX]
+        self.assertRegex(self.call(*runner, file, RAFTBUS_BIN=PROGRAM).stdout, "5 passed|pass 1")
 
     def test_slow_acquisition_and_release(self):
         """A scenario: write once, print `ready`, and pause. Take the lock `job` with a TTL of 3 s,
@@ -228,6 +257,53 @@ class ScriptPackage(Package):
                 time.sleep(3.5)  # The request waits for longer than the TTL.
                 cluster.node(1).resume()
                 program.expect(result)
+
+    def test_a_refused_registration_keeps_its_lease(self):
+        """The scenario `registration`: register the key `web/a` with the value `up` and a TTL of 600 s, print `ready`,
+        and pause. Close the registration, and print `closed`."""
+        def count(op, code="OK"):
+            return figure(self.cluster.node(1), f'request_duration_seconds_count{{op="{op}",code="{code}"}}')
+
+        def exhaust_quota():
+            self.raw.done("QUOTA", prefix="web/", keys_max=1)
+            self.raw.done("TXN", then=[{"op": "DELETE", "key": "web/a"}, {"op": "SET", "key": "web/b", "value": ""}])
+
+        def withdraw_permission():
+            self.cluster.cli("keys", "grant", "web", "--read", "web/", "--replace")
+            self.raw.done("DELETE", key="web/a")
+
+        self.start_node(SecureCluster)
+        self.cluster.add("web", "--write", "web/")
+        program = self.start_program(Program, "registration", key_file=self.cluster.file("web"))
+        program.expect("ready")
+        for refuse, code, permit in ((exhaust_quota, "QUOTA_EXCEEDED", "delete web/b"),
+                                     (withdraw_permission, "UNAUTHORIZED", "keys grant web --write web/")):
+            refuse()
+            # A request that is refused on arrival has no op.
+            eventually(lambda code=code: count("SET", code) + count("none", code) >= 2, "the second refusal")
+            self.cluster.cli(*permit.split())
+            eventually(lambda: self.raw.done("GET", key="web/a")["found"], "the key is back")
+            self.assertEqual((count("LEASE"), count("REVOKE")), (1, 0))
+        program.resume()
+        program.expect("closed")
+        self.assertEqual((self.raw.scan_all(b"web/"), self.raw.done("LEASES")["leases"]), ([], []))
+
+    def test_a_registration_outlasts_a_restore(self):
+        """The scenario `registration`. The backup has the key with another program's value and lease."""
+        def command(cluster, *words):
+            self.call(PROGRAM, *words, "-e", cluster.node(1).client, "-t", "60s", RAFTBUS_KEY="none")
+
+        (old, endpoint), new = self.one_node(), self.unstarted_cluster(1)
+        old.ask(1, "SET", key="web/a", value="former", lease=old.ask(1, "LEASE", ttl_ms=600_000)["lease"])
+        command(old, "backup", backup := old.directory / "backup.rbb")
+        with self.scenario(endpoint, new.node(1).client, name="registration") as program:
+            program.expect("ready")
+            old.node(1).kill()
+            command(self.form(new), "restore", backup, "--successor")
+            eventually(lambda: new.ask(1, "GET", key="web/a").get("value") == b"up", "the key is written again")
+            program.resume()
+            program.expect("closed")
+        self.assertFalse(new.ask(1, "GET", key="web/a")["found"])
 
     def test_a_long_count_is_restarted_only_once(self):
         (self.app / f"count.{self.SUFFIX}").write_text({
@@ -274,9 +350,16 @@ class Python(ScriptPackage, unittest.TestCase):
         linked = re.findall(rf"{RECIPES}/([\w.]+)", (ROOT / "docs/clients/coordination.md").read_text())
         self.assertCountEqual(linked, map(os.path.basename, self.recipes))
 
+    def test_the_plugin_loads_by_its_name_with_and_without_an_installation(self):
+        option = re.search(r"`pytest (-p \S+)`", (ROOT / "docs/clients/testing.md").read_text())[1].split()
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(self.app / "raftbus", folder / "raftbus")
+        for place in folder, self.app:
+            listed = self.call("/usr/bin/python3", "-m", "pytest", *option, "--fixtures", folder, folder=place)
+            self.assertIn("raftbus_cluster", listed.stdout)
+
     def test_the_recipes_of_etcd(self):
-        self.call(*self.command("concurrency_test.py"),
-                  RAFTBUS_ENDPOINTS=",".join(self.start_cluster()))
+        self.call(*self.command("concurrency_test.py"), RAFTBUS_BIN=PROGRAM)
 
     def test_it_installs_from_a_git_url_with_readme_licence_and_version(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -286,6 +369,12 @@ class Python(ScriptPackage, unittest.TestCase):
         metadata = folder / f"raftbus-{VERSION}.dist-info"
         self.assertIn((self.source / "README.md").read_text(), (metadata / "METADATA").read_text())
         self.assertEqual([path.read_text() for path in metadata.rglob("LICENSE")], [LICENCE])
+
+    def test_it_builds_without_a_warning(self):
+        source = shutil.copytree(self.source, self.app / "fresh", ignore=BUILT)
+        built = self.call("/usr/bin/python3", "-c", "from setuptools import build_meta; build_meta.build_wheel('.')",
+                          folder=source)
+        self.assertNotRegex(built.stdout + built.stderr, r"\wWarning")
 
     def test_types(self):
         self.assertTrue((self.app / "raftbus/py.typed").exists())

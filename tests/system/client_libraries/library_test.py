@@ -18,7 +18,10 @@ import unittest
 import msgpack
 
 from client_libraries.clients_test import Package
-from harness.cluster import ROOT
+from client_libraries.scenarios import Contender, QueueScenarios
+from harness.cluster import ROOT, Cluster, eventually
+from observability.diagnosis_test import ask_node
+from observability.metrics_test import figure, with_http
 
 SANITIZE = os.environ.get("RAFTBUS_SANITIZE")
 FLAGS = [f"-fsanitize={SANITIZE}", "-fno-sanitize-recover=all", "-g1"] if SANITIZE else []
@@ -31,7 +34,8 @@ def built():
     launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
     for command in (["-S", ROOT / "clients/cpp", "-B", BUILD, "-G", "Ninja", *launcher,
                      f"-DCMAKE_CXX_FLAGS={' '.join(FLAGS)}"], ["--build", BUILD, "-j", "1"]):
-        done = subprocess.run(["cmake", *command], capture_output=True, text=True, check=False)
+        done = subprocess.run(["cmake", *command], capture_output=True, text=True, check=False,
+                              env={**os.environ, "CCACHE_BASEDIR": str(ROOT), "CCACHE_NOHASHDIR": "1"})
         assert done.returncode == 0, done.stdout + done.stderr
     return BUILD
 
@@ -82,7 +86,7 @@ class Library(Package):
         return [word.replace("-lraftbus", "-l:libraftbus.a") for word in cls.pkg_config("--static")]
 
 
-class Cpp(Library, unittest.TestCase):
+class Cpp(Library, QueueScenarios, unittest.TestCase):
     NAME, PAGE, SUFFIX, COMPILER = "cpp", "cpp.md", "cpp", ["g++", "-std=c++20"]
 
     @classmethod
@@ -98,6 +102,26 @@ class Cpp(Library, unittest.TestCase):
         vectors = json.loads((self.app / "protocol-vectors.json").read_text())
         (self.app / "protocol-vectors.msgpack").write_bytes(msgpack.packb(vectors))
         super().test_vectors()
+
+    def test_a_waiter_leaves_a_node_that_is_cut_off(self):
+        """The node itself would end the waiter's watch only after 20 seconds."""
+        cluster = self.enterContext(with_http(Cluster(options=["--allow-faults", "--election-timeout", "1s-2s"])))
+        cluster.wait_until_ready()
+        with cluster.client(1) as client:
+            client.done("SET", key="lock/job", value="host=elsewhere")
+        endpoints = ",".join(node.client for node in cluster.nodes.values())
+        waiter = Contender(self.enterContext(subprocess.Popen(
+            self.scenario_command("contender", ()), env={**self.environment, "RAFTBUS_ENDPOINTS": endpoints},
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True)))
+        self.addCleanup(waiter.kill)
+        waiter.resume("exclusive 600000 19000")
+        [alone] = eventually(lambda: [n for n, node in cluster.nodes.items() if figure(node, "watches")], "it waits")
+        for number, node in cluster.nodes.items():
+            strangers = cluster.others(alone) if number == alone else [alone]
+            ask_node(node, ask="faults", deaf_to=sum(1 << stranger for stranger in strangers))
+        other = cluster.others(alone)[0]
+        eventually(lambda: cluster.ask(other, "DELETE", key="lock/job", timeout_ms=1_000)["ok"], "the lock is released")
+        self.assertGreater(waiter.token(), 0)
 
     def test_the_shared_library_outranks_the_file_of_release_0_1(self):
         name = next(self.prefix.rglob("libraftbus.so.1")).resolve().name

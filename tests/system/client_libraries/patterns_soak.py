@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Locks, elections and local copies of the installed wheel and npm package, through kills, compactions, tenfold
-overload and a restore. `tests/soak.sh patterns` runs it for RAFTBUS_PATTERNS_SECONDS, and at least through each fault.
+"""Locks, semaphores, elections and local copies of the installed libraries and the command line, through kills,
+compactions, tenfold overload and a restore. `tests/soak.sh patterns` runs it for RAFTBUS_PATTERNS_SECONDS, and at least
+through each fault.
 
 Each language has a driver, tests/patterns_driver.SUFFIX, whose arguments are a role and its own name. Each line that a
 driver prints begins with the nanoseconds of the monotonic clock.
@@ -10,6 +11,9 @@ driver prints begins with the nanoseconds of the monotonic clock.
   release or `lost LOCK TOKEN` at the loss. A release that reports a loss prints `lost-at-release LOCK TOKEN`.
 - The role `follow` prints `copy REVISION DIGEST` for each update of a local copy of `c/`, and `leader NAME` for each
   leader of `boss`, or `leader -`.
+- The role `queue` prints the lines of `contend` for four contenders, each of which holds for up to 200 ms at a time.
+  In place of a lock, it prints their labels: `pool` takes the lock `pool` with a limit of 3. `reader`, `writer` and
+  `plain` take the lock `table` as shared, with a limit of 1, and plainly. C++ and the command line have only this role.
 
 Owns: the installation, the faults and the verdict. Must not know: the drivers' languages.
 """
@@ -31,6 +35,7 @@ import time
 import unittest
 
 from client_libraries.clients_test import BUILT
+from client_libraries.library_test import built
 from client_libraries.slow_disk import slow_down
 from harness import nodejs
 from harness.client import Client, NoAnswer
@@ -44,11 +49,14 @@ OVERLOAD_TIMEOUT_MS = 30_000  # so that the queue of writes is longer than that 
 PAUSE_SECONDS = 7  # longer than a node keeps the watch of a silent client
 PATIENCE = 90  # seconds; a lock whose holder was killed, or whose release was refused, has to expire first
 
+POOL_LIMIT = 3
+QUEUE_LABELS = "pool", "reader", "writer", "plain"
+
 Hold = collections.namedtuple("Hold", "lock token begin end ending")
 
 
 def install(folder):
-    """Installs both packages and their drivers in `folder`. Returns the command for each driver."""
+    """Installs the libraries and their drivers in `folder`. Returns the command for each driver."""
     app = folder / "app"
     app.mkdir()
     python, js = (shutil.copytree(ROOT / "clients" / name, folder / name, ignore=BUILT) for name in ("python", "js"))
@@ -58,12 +66,27 @@ def install(folder):
     nodejs.install(js)
     nodejs.npm(js, "pack")
     nodejs.npm(app, "install", "--ignore-scripts", *js.glob("*.tgz"))
-    return {"python": ["/usr/bin/python3", shutil.copy(python / "tests/patterns_driver.py", app)],
+    prefix = folder / "prefix"
+    subprocess.run(["cmake", "--install", built(), "--prefix", prefix], stdout=subprocess.DEVNULL, check=True)
+    libraries = next(prefix.rglob("libraftbus.so")).parent
+    subprocess.run(["g++", "-std=c++20", ROOT / "clients/cpp/tests/patterns_driver.cpp", "-o", app / "cpp_driver",
+                    f"-I{prefix}/include", f"-L{libraries}", f"-Wl,-rpath,{libraries}", "-lraftbus"], check=True)
+    return {"cpp": [app / "cpp_driver"],
+            "command": ["/usr/bin/python3", pathlib.Path(__file__).with_name("patterns_command_driver.py"), PROGRAM],
+            "python": ["/usr/bin/python3", shutil.copy(python / "tests/patterns_driver.py", app)],
             "js": ["node", shutil.copy(js / "tests/patterns_driver.mjs", app)]}
 
 
 def digest_of(items):
     return hashlib.sha256(b"".join(b"%s=%s@%d\n" % tuple(item) for item in items)).hexdigest()
+
+
+def groups_of_holders(holds):
+    """Takes holds in the order of their beginnings, and yields the concurrent ones at each beginning."""
+    holders = []
+    for hold in holds:
+        holders = [*(other for other in holders if other.end >= hold.begin), hold]
+        yield holders
 
 
 class Driver:
@@ -73,7 +96,8 @@ class Driver:
         self.name, self.role, self.lines = name, role, []
         self.killed_at = None
         self.process = subprocess.Popen([*command, role, name], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                        text=True, env={**os.environ, "RAFTBUS_ENDPOINTS": endpoints, "PYTHONPATH": ""})
+                                        text=True, env={**os.environ, "RAFTBUS_ENDPOINTS": endpoints, "PYTHONPATH": ""},
+                                        start_new_session=True)
         self._reader = threading.Thread(target=self._read)
         self._reader.start()
 
@@ -84,7 +108,8 @@ class Driver:
                 self.lines.append((int(moment), *words))
 
     def kill(self):
-        self.process.kill()
+        if self.process.returncode is None:
+            os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
         self.killed_at = self.killed_at or time.monotonic_ns()
         self._reader.join()
@@ -156,8 +181,10 @@ class Soak(unittest.TestCase):
         self.assertTrue(self.cluster.ask(1, "INCARNATE")["ok"])
         self.endpoints = ",".join(node.client for node in self.cluster.nodes.values())
         self.drivers = []
-        for language, role in itertools.product(self.commands, ("contend", "contend", "follow")):
+        for language, role in itertools.product(("python", "js"), ("contend", "contend", "follow")):
             self.start_driver(language, role)
+        for language in self.commands:
+            self.start_driver(language, "queue")
         self.writer = Writer(self.cluster)
         self.writer.start()
         self.addCleanup(self.writer.join)
@@ -171,6 +198,7 @@ class Soak(unittest.TestCase):
             driver.kill()
         self.check_copies()
         self.check_holds()
+        self.check_queues()
 
     def start_driver(self, language, role):
         driver = Driver(self.commands[language], role, f"{language}-{len(self.drivers)}", self.endpoints)
@@ -184,12 +212,15 @@ class Soak(unittest.TestCase):
         return drivers
 
     def until_all_go_on(self):
-        """Waits until the shared locks pass on, each own lock is held, and each follower has news."""
+        """Waits until the shared locks pass on, each own lock is held, each follower has news, and each contender of
+        a queue has had a turn."""
         def waiting_for():
             contenders = self.running("contend")
             taken = {lock for driver in contenders for lock, _ in driver.printed("begin", since)}
             return [*({"shared", "boss"} - taken),
                     *(driver.name for driver in contenders if not holds_own_lock(driver)),
+                    *(f"{label} of {driver.name}" for driver in self.running("queue")
+                      for label in set(QUEUE_LABELS) - {label for label, _ in driver.printed("begin", since)}),
                     *(f"{verb} of {driver.name}" for driver in self.running("follow") for verb in ("copy", "leader")
                       if not driver.printed(verb, since))]
 
@@ -219,9 +250,9 @@ class Soak(unittest.TestCase):
         self.cluster.wait_until_ready()
 
     def kill_contender(self):
-        victim = random.choice(self.running("contend"))
-        victim.kill()
-        self.start_driver(victim.name.partition("-")[0], "contend")
+        for victim in random.choice(self.running("contend")), *random.sample(self.running("queue"), 2):
+            victim.kill()
+            self.start_driver(victim.name.partition("-")[0], victim.role)
 
     def compact(self):
         """The followers are paused until their watches have ended, and the changes that they missed are gone."""
@@ -259,6 +290,10 @@ class Soak(unittest.TestCase):
         backup = self.cluster.directory / "backup.rbb"
         command("backup", backup)
         self.until_all_go_on()  # The store changes after the backup.
+        # A new command would take the empty cluster for its own. Those that have begun run through the restore.
+        launcher, = (driver.process for driver in self.running("queue") if driver.name.startswith("command"))
+        launcher.send_signal(signal.SIGSTOP)
+        time.sleep(0.5)
         with self.writer.turn:
             self.restore_began = time.monotonic_ns()
             self.cluster.kill_all()
@@ -266,12 +301,13 @@ class Soak(unittest.TestCase):
                 shutil.rmtree(node.data)
             self.cluster.start()
             self.cluster.wait_until_ready()
-            command("restore", backup, "--force")  # The contenders may already hold locks in the new cluster.
+            command("restore", backup, "--successor")
             with self.cluster.client(self.cluster.wait_for_leader()) as client:
                 items = client.scan_all(b"c/")
             self.writer.digests[max(self.writer.digests) + 2**39] = digest_of([])
             for revision in sorted({revision for *_, revision in items}):
                 self.writer.record([item for item in items if item[2] <= revision])
+        launcher.send_signal(signal.SIGCONT)
         # A lock from the midst of the restore may have been overwritten. Its holder learns so at its next renewal.
         time.sleep(5)
         self.restore_ended = time.monotonic_ns()
@@ -288,10 +324,10 @@ class Soak(unittest.TestCase):
             self.assertLessEqual({name for name, in driver.printed("leader")}, names)
             print(f"{driver.name}: {len(copies)} states of the copy, {len(driver.printed('leader'))} leaders")
 
-    def check_holds(self):
-        def meets_restore(hold):
-            return hold.begin < self.restore_ended and hold.end > self.restore_began
+    def meets_restore(self, hold):
+        return hold.begin < self.restore_ended and hold.end > self.restore_began
 
+    def check_holds(self):
         holds = sorted((hold for driver in self.drivers if driver.role == "contend" for hold in driver.holds()),
                        key=lambda hold: (hold.lock, hold.begin))
         lost = [hold for hold in holds if hold.ending == "lost"]
@@ -301,10 +337,38 @@ class Soak(unittest.TestCase):
         for hold in holds:
             if hold.begin < self.restore_began < hold.end and hold.lock not in ("shared", "boss"):
                 self.assertIn(hold, lost, "a holder has not learnt of the restore")
-        for earlier, later in itertools.pairwise(hold for hold in holds if not meets_restore(hold)):
+        for earlier, later in itertools.pairwise(hold for hold in holds if not self.meets_restore(hold)):
             if earlier.lock == later.lock:
                 self.assertTrue(earlier.end < later.begin and earlier.token < later.token, (earlier, later))
         print(f"{len(holds)} holds, {len(lost)} lost at the restore")
+
+    def check_queues(self):
+        holds = sorted((hold for driver in self.drivers if driver.role == "queue" for hold in driver.holds()),
+                       key=lambda hold: hold.begin)
+        # The release of a hold that has ended just before the restore can arrive after it.
+        self.assertEqual([hold for hold in holds if hold.ending == "lost"
+                          and not self.restore_began - 10**9 < hold.end < self.restore_ended], [],
+                         "healthy holders have lost their locks")
+        holds = [hold for hold in holds if not self.meets_restore(hold)]
+        table = [hold for hold in holds if hold.lock != "pool"]
+        fullest = max(groups_of_holders(hold for hold in holds if hold.lock == "pool"), key=len)
+        self.assertEqual(len(fullest), POOL_LIMIT, fullest)
+        overlaps = [group for group in groups_of_holders(table) if len(group) > 1]
+        self.assertEqual([group for group in overlaps if any(hold.lock != "reader" for hold in group)], [])
+        self.assertTrue(overlaps, "readers have never shared the lock")
+        self.assertEqual(len({hold.token for hold in holds}), len(holds), "two holders have the same token")
+        self.check_tokens(table)
+        for driver in (driver for driver in self.drivers if driver.role == "queue"):
+            print(driver.name, dict(collections.Counter(label for label, _ in driver.printed("begin"))))
+
+    def check_tokens(self, holds):
+        """Concurrent holders can report in any order, so only a writer orders the tokens before and after it."""
+        highest = highest_of_writer = 0
+        for hold in holds:
+            self.assertGreater(hold.token, highest_of_writer if hold.lock == "reader" else highest, hold)
+            highest = max(highest, hold.token)
+            if hold.lock != "reader":
+                highest_of_writer = hold.token
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Gives the logs of a cluster a low bandwidth for values that consist of `~` (bench/overload/slow_disk.cpp).
+"""Gives the logs of a cluster a low bandwidth for values that consist of `~` (bench/slow_disk.cpp).
 
 Owns: the compiled library, which lasts as long as the process. Must not know: the load.
 """
@@ -19,7 +19,7 @@ def _library():
     atexit.register(shutil.rmtree, folder)
     library = f"{folder}/slow_disk.so"
     subprocess.run(["g++", "-std=c++26", "-O1", "-shared", "-fPIC", "-o", library,
-                    ROOT / "bench/overload/slow_disk.cpp"], check=True)
+                    ROOT / "bench/slow_disk.cpp"], check=True)
     return library
 
 

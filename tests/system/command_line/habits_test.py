@@ -25,8 +25,29 @@ class Habits(WithClusters):
         self.cli(cluster, "rm", "b")
         self.assertEqual(self.cli(cluster, "exists", "b", exits=1).stdout, "0\n")
         self.cli(cluster, "del", "", "--prefix", exits=2)
+        erased = subprocess.run(self.command(cluster, "txn"), input='[{"op": "delete", "prefix": ""}]',
+                                capture_output=True, text=True, check=False)
+        self.assertIn("an empty prefix would delete every key", erased.stderr)
         self.cli(cluster, "del", "a/", "--prefix")
         self.assertEqual(self.contents(cluster), {b"c": b"v"})
+
+    def test_scan_lists_one_level(self) -> None:
+        cluster = self.cluster("--scan-items-max", 2, "--history", "1h")
+        keys = ["a", "a/", "a//x", "a/1", *(f"a/b/{i}" for i in range(7)), "a/b0", "a/c/d/e", "b/1", "c"]
+        revision = max(self.done(cluster, "SET", key=key, value="v")["revision"] for key in keys)
+
+        def level(*words: object) -> list[str]:
+            return self.cli(cluster, "scan", "--one-level", *words).stdout.split()
+
+        for prefix in "", "a", "a/", "a/b", "a/b/", "a/c/", "none/":
+            names = {prefix + "".join(key[len(prefix):].partition("/")[:2]) for key in keys if key.startswith(prefix)}
+            self.assertEqual(level(prefix), sorted(names), prefix)
+        self.assertEqual(level("--limit", 3), ["a", "a/", "b/"])
+        self.assertEqual(json.loads("".join(level("-o", "json")))[2:],
+                         [{"key": "b/", "revision": None}, {"key": "c", "revision": revision}])
+        self.cli(cluster, "delete", "b/1")
+        self.assertEqual((level("b"), level("b", "--at", revision)), ([], ["b/"]))
+        self.assertIn("--reverse", self.cli(cluster, "scan", "--one-level", "--reverse", exits=2).stderr)
 
     def test_arguments_that_look_like_aliases_are_unchanged(self) -> None:
         cluster = self.cluster()
@@ -51,6 +72,15 @@ class Habits(WithClusters):
         address = cluster.node(1).client.replace("tcp://", "http://")
         for endpoint in address, address + "/":
             subprocess.run([PROGRAM, "no-op", f"--endpoints={endpoint}"], check=True, capture_output=True)
+
+    def test_a_script_ends_at_a_line_that_no_request_could_hold(self) -> None:
+        cluster = self.cluster()
+        for verb in "shell", "menu":
+            done = subprocess.run(self.command(cluster, verb), input="a" * (65 << 20) + "\nset k v\n",
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn("longer than 64 MiB", done.stderr[-1000:])
+        self.assertEqual(self.contents(cluster), {})
 
     def test_mistakes_get_specific_advice(self) -> None:
         cluster = self.cluster()

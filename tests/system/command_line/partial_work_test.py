@@ -123,15 +123,18 @@ class PartialWork(WithClusters):
 
     def test_a_killed_export_leaves_the_earlier_one(self):
         cluster = self.filled(keys=60_000)
-        before, part = self.copies(), self.home / "whole.jsonl.part"
+        before = self.copies()
+
+        def has_part():
+            return any(self.home.glob("whole.jsonl.*.part"))
 
         def killed_while_it_writes():
             command = self.command(cluster, "export", self.home / "whole.jsonl", "--force", "--tmp", self.home)
             with subprocess.Popen(command) as export:
-                while export.poll() is None and not part.exists():
+                while export.poll() is None and not has_part():
                     pass
                 export.send_signal(signal.SIGKILL)
-            return part.exists()
+            return has_part()
         eventually(killed_while_it_writes, "an export is killed before its end")
         self.assertEqual(self.copies(), before)
 
@@ -144,7 +147,7 @@ class PartialWork(WithClusters):
         self.cli(cluster, "import", self.file)
         self.assertEqual(self.cli(cluster, "get", "pears", "--at", newest).stdout, "3")
 
-    def test_a_move_keeps_the_expiry_of_keys_and_a_later_mirror_takes_it_back(self):
+    def test_a_move_keeps_the_expiry_of_keys_and_a_later_mirror_renews_them(self):
         source, target = self.filled(), self.cluster()
         lease = self.done(source, "LEASE", ttl_ms=HOUR_MS)["lease"]
         self.done(source, "SET", key="service", value="up", lease=lease)
@@ -158,8 +161,7 @@ class PartialWork(WithClusters):
         command = self.command(target, "mirror", source.node(1).client)
         with subprocess.Popen(command, stdout=subprocess.DEVNULL) as mirror:
             try:
-                eventually(lambda: not self.ttls(target) and self.contents(target) == self.contents(source),
-                           "the keys are permanent")
+                eventually(lambda: set(self.ttls(target)) == {"service", "lock/job"}, "the key is back, with a TTL")
             finally:
                 mirror.kill()
 

@@ -75,7 +75,9 @@ class Input(OnTerminal):
         program, *options = self.command(cluster)
         waiter = self.enterContext(Terminal([program, *options, "lock", "job", "--", "echo", "running"]))
         waiter.read_until('waiting for the lock "job", which is held by host=db1 pid=7')
-        self.assertNotIn("waiting", self.cli(cluster, "lock", "job", "true", "--wait", "100ms", exits=4).stderr)
+        piped = subprocess.run([program, *options, "lock", "job", "--wait", "100ms", "true"],
+                               capture_output=True, text=True, check=False)
+        self.assertEqual((piped.returncode, "waiting" in piped.stderr), (4, False))
         self.done(cluster, "DELETE", key="lock/job")
         self.assertEqual(waiter.finish(), (0, "\nrunning\n"))
 
@@ -222,13 +224,12 @@ class Settings(OnTerminal):
         for name, typed, *_ in self.VALUES:
             self.cli(cluster, "config", "set", name, typed)
         config, status = (self.screen(cluster, verb, columns=120) for verb in ("config", "status"))
-        piped_config, piped_status = self.cli(cluster, "config").stdout, self.cli(cluster, "status").stderr
+        piped_config = self.cli(cluster, "config").stdout
         as_json = {row["option"]: row["value"] for row in json.loads(self.screen(cluster, "config", "-o", "json"))}
         for name, _, shown, piped, number in self.VALUES:
             self.assertRegex(config, f"{name} +│ {re.escape(shown)} +│")
-            self.assertIn(f"{name} is {shown} on all nodes", status)
+            self.assertNotIn(name, status)
             self.assertRegex(piped_config, f"{name} +{re.escape(piped)}  ")
-            self.assertIn(f"{name} is {number} on all nodes", piped_status)
             self.assertEqual(as_json[name], number)
         self.assertNotRegex(config, r"│ +[\d,]+ +│", "a setting has no unit")
 

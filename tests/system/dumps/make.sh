@@ -3,7 +3,7 @@
 # make: fills an empty server, and dumps it with its own tool. moving_in_test.py reads the dumps
 # in this folder, whose names say which version wrote them.
 #
-# usage: make.sh etcd|zookeeper|redis PORT FILE
+# usage: make.sh etcd|consul|zookeeper|redis PORT FILE
 set -euo pipefail
 port=$2
 file=$3
@@ -19,6 +19,17 @@ etcd() {
     lease=$(etcdctl lease grant 600 | cut -d' ' -f2)
     etcdctl put /app/leader me --lease "$lease"
     etcdctl get '' --prefix -w json >"$file"
+}
+
+# The export is made while a lock and a semaphore are held.
+consul() {
+    export CONSUL_HTTP_ADDR=127.0.0.1:$port
+    command consul kv put app/colour grün
+    command consul kv put app/empty
+    command consul kv put app/folder/
+    printf '\0\xff\n' | command consul kv put app/bytes -
+    command consul kv put -flags 18446744073709551615 app/flagged on
+    command consul lock leader "consul lock -n 2 pool 'consul kv export >$file'"
 }
 
 zookeeper() {

@@ -222,8 +222,8 @@ class Grown(Scene):
         self.cli(self.nodes, *self.diagnosed("Only if its machine is lost: `raftbus (members remove 1)`").split())
         self.nodes.empty_caches()  # After this restart, no leader sends the node the entry that has removed it.
         self.nodes.start(1)
-        self.logged("node 1 was removed from the cluster; stop it and delete its data")
-        self.logged("says that this node was removed from the cluster: stop it and delete its data")
+        self.logged("node 1 was removed from the cluster; stop it and move its data away")
+        self.logged("says that this node was removed from the cluster: stop it and move its data away")
         self.stop(self.nodes)
         del self.nodes.nodes[1]
         self.assertIn("empty the directory, and start a node with --join and a new --id",
@@ -358,7 +358,7 @@ class Secured(Scene):
     def test_a_rotation_while_a_node_is_down(self):
         self.stop_first()
         self.refused("add --force, and run raftbus keys refresh on its key file before it starts",
-                     "keys", "rotate", "n2", "--node-file", self.nodes.file("n2"))
+                     "keys", "rotate", "n2", "--node-file", self.nodes.file("n2"), "--grace", "1h")
         rotate_node(self.nodes, 2, "--force")
         self.cli(self.nodes, "keys", "refresh", "--node-file", self.nodes.file("n1"))
         self.nodes.start(1)

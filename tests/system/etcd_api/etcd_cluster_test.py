@@ -165,6 +165,39 @@ class Members(WithMembers):
         self.assertEqual(first.wait().value("k"), "new")
         self.assertEqual(len(first.members()), 3)
 
+    def recovered_pair(self):
+        """Returns a survivor that still runs with --force-new-cluster, and a member that has joined it."""
+        survivor, lost = self.start(self.member(), self.member())
+        for member in survivor, lost:
+            member.kill()
+        survivor.start(cluster_of(survivor, lost), ["--force-new-cluster"])
+        joiner = self.member(*EXISTING)
+        survivor.wait().ctl("member", "add", joiner.name, "--peer-urls", joiner.peer_url)
+        joiner.start(cluster_of(survivor, joiner))
+        joiner.wait().ctl("put", "k", "v")
+        return survivor, joiner
+
+    def test_a_forgotten_force_new_cluster_is_refused_after_a_power_cut(self):
+        members = survivor, _ = self.recovered_pair()
+        for member in members:
+            member.kill()
+        for _ in range(2):
+            survivor.start(cluster_of(*members), ["--force-new-cluster"])
+            self.assertRegex(survivor.refusal(), "(?s)has been applied already.*one start without the flag permits")
+        self.start(*members)
+        self.assertEqual((survivor.value("k"), len(survivor.members())), ("v", 2))
+
+    def test_one_start_without_force_new_cluster_permits_a_second_recovery(self):
+        members = survivor, _ = self.recovered_pair()
+        self.assertEqual(survivor.value("k"), "v")
+        for member in members:
+            member.kill()
+        survivor.start(cluster_of(*members))
+        eventually(lambda: fetch(f"{survivor.url}/metrics")[0] == 200, survivor.log_tail)
+        survivor.stop()
+        survivor.start(cluster_of(*members), ["--force-new-cluster"])
+        self.assertEqual((survivor.wait().value("k"), len(survivor.members())), ("v", 1))
+
     def test_the_flags_of_a_first_start_that_has_found_no_peer_can_be_corrected(self):
         member = self.member()
         member.start(cluster_of(member, self.member()))

@@ -102,7 +102,7 @@ class Sources(WithMembers):
         self.assertEqual([one["name"] for one in member.members().values()], ["filed"])
         self.assertEqual(fetch(f"{member.spare_url}/health")[0], 200)
         member.wait_for_line("--name and its variable have no effect")
-        member.wait_for_line("line 6, is unknown")
+        member.wait_for_line("line 6) is unknown")
 
     def test_the_file_may_use_the_spellings_that_etcd_reads(self):
         member = self.with_file("<<: [{name: first}, {name: second, max-txn-ops: 0x400}]\nenable-grpc-gateway: y\n"
@@ -171,7 +171,7 @@ class Sources(WithMembers):
 
     def test_faulty_flags_are_refused(self):
         for flags, refusal in ((["--data-dri", "x"], "did you mean data-dir"), (["grpc-proxy"], "is not a flag"),
-                               (["--name"], "needs a value"), (["--max-txn-ops", "0"], "at least 1"),
+                               (["--name"], "needs a value"), (["--max-txn-ops", "x"], "is not a"),
                                (["--listen-client-urls", "localhost:1"], "does not begin with http"),
                                (["--listen-client-urls", "http://a:1/v3"], "must not have a path"),
                                (["--initial-cluster", "other=http://127.0.0.1:1"], "has no member with the name"),

@@ -11,6 +11,9 @@ import subprocess
 from harness.cluster import PROGRAM
 from etcd_api.etcd_members import WithMembers, cluster_of
 from etcd_api.etcd_port import EtcdCluster, JsonClient
+from etcd_api.grpc_client import GrpcClient, decode, encode
+from observability.metrics_test import figure, with_http
+from upgrades.versions_test import crc32c
 
 
 class Maintenance(WithMembers):
@@ -41,16 +44,45 @@ class Maintenance(WithMembers):
             for change, fields in ("SET", {"key": "c", "value": "new"}), ("DELETE", {"prefix": ""}), ("SNAPSHOT", {}):
                 client.done(change, **fields)
                 self.assertEqual(client.done("SCAN", at=revision, **scan)["items"], items)
+            for key, size in sizes.items():
+                revision = client.done("SET", key=key, value="v" * size, ttl_ms=3_600_000)["revision"]
+            for change, fields in ("NO-OP", {}), ("SNAPSHOT", {}), ("DELETE", {"prefix": ""}):
+                client.done(change, **fields)
+                self.assertEqual([(item[6], round(item[7] / 3_600_000, 1))
+                                  for item in client.done("SCAN", at=revision, **scan)["items"]],
+                                 [(size, 1) for size in sizes.values()])
             for wrong in {"keys_only": False}, {"with_version": False}, {"sort": "revision"}:
                 self.assertIn("'with_size' needs", client.ask("SCAN", **scan | wrong)["message"])
 
+    def test_the_hash_is_the_crc_of_the_encoded_keys_but_reads_no_large_value(self):
+        """Members of different releases compare their hashes."""
+        with with_http(EtcdCluster(1)) as cluster, JsonClient(cluster.nodes[1].etcd) as client, \
+                GrpcClient(cluster.nodes[1].etcd) as grpc, cluster.client(1) as native:
+            lease = client.done("lease/grant", ID=2**63 - 1, TTL=3_600)["ID"]
+            for size in 0, 1, 127, 128, 256, 1023, 1024, 16_384, 70_000:
+                client.put(f"plain/{size}", "p" * size)
+                revision = client.put(f"leased/{size}", "l" * size, lease=lease)
+            (response,), *_ = grpc.finish(grpc.begin("/etcdserverpb.KV/Range", {1: b"\0", 2: b"\0"}))
+            expected = crc32c(b"keys" + b"".join(encode({2: key}) for key in decode(response)[2]))
+
+            def values_read():
+                return sum(figure(cluster.node(1), f'cache_{kind}_total{{cache="large_values"}}')
+                           for kind in ("hits", "misses"))
+
+            self.assertGreater(values_read(), 0)
+            for change, fields in ("NO-OP", {}), ("SNAPSHOT", {}), ("DELETE", {"prefix": ""}), ("SNAPSHOT", {}):
+                native.done(change, **fields)
+                before = values_read()
+                self.assertEqual(client.done("maintenance/hashkv", revision=revision)["hash"], expected)
+                self.assertEqual(values_read(), before)
+
     def test_a_snapshot_stores_each_key_under_its_own_revision(self):
         """etcd 3.7 takes the revisions of a keys-only Range from the names of the records."""
-        for padding in 1, 3000:  # The longer keys exceed the memory in which the member sorts them.
+        for padding in 1, 4000:  # The longer keys exceed the memory in which the member sorts them.
             with self.subTest(padding=padding), EtcdCluster(1, ["--memory", "256MiB"]) as cluster, \
                     JsonClient(cluster.nodes[1].etcd) as client:
                 revisions = {}
-                for group in reversed(range(60)):
+                for group in reversed(range(90)):
                     names = [f"k/{number:03}/{group:02}" for number in range(100)]
                     puts = [{"request_put": {"key": name + "." * padding, "value": name}} for name in names]
                     revisions |= dict.fromkeys(names, client.done("kv/txn", success=puts)["header"]["revision"])

@@ -15,8 +15,10 @@ import urllib.error
 import urllib.request
 
 from harness import timing
-from harness.cluster import PATIENCE, PROGRAM, Node, eventually, free_ports
+from harness.cluster import PATIENCE, PROGRAM, TEST_PROGRAM, Node, eventually, free_ports
 from etcd_api.etcd_port import etcdctl
+
+START_PATIENCE = 5 * PATIENCE  # A recovery inspects the log several times, which is slow under a sanitizer.
 
 
 def timing_flags():
@@ -49,7 +51,8 @@ class Member(Node):
 
     def command(self, peers, options=()):
         return [*map(str, self.arguments or [
-            self.program, "etcd", "--name", self.name, "--data-dir", self.data, "--listen-client-urls", self.url,
+            *self.prefix, TEST_PROGRAM if self.hooks else self.program, "etcd", "--name", self.name,
+            "--data-dir", self.data, "--listen-client-urls", self.url,
             "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
             "--initial-cluster", peers, *timing_flags(), *self.options, *options])]
 
@@ -58,7 +61,7 @@ class Member(Node):
         return fetch(f"{self.url}/health", self.tls)[0] == 200
 
     def wait(self):
-        eventually(self.healthy, lambda: f"{self.name} is healthy: {self.log_tail()}")
+        eventually(self.healthy, lambda: f"{self.name} is healthy: {self.log_tail()}", START_PATIENCE)
         return self
 
     def stop(self):
@@ -67,7 +70,7 @@ class Member(Node):
 
     def refusal(self):
         """Waits until the process has refused to start, and returns its log."""
-        assert self.process.wait(PATIENCE) == 2, self.log_tail()
+        assert self.process.wait(START_PATIENCE) == 2, self.log_tail()
         return self.log_tail()
 
     def ctl(self, *words, **how):

@@ -76,8 +76,9 @@ class JsonClient:
     """Uses one connection. Keys and values are text, and numbers are integers."""
 
     def __init__(self, address, tls=None):
-        self.connection = (http.client.HTTPSConnection(address, timeout=PATIENCE, context=tls) if tls
-                           else http.client.HTTPConnection(address, timeout=PATIENCE))
+        seconds = 4 * PATIENCE  # Under a sanitizer, a node needs seconds of CPU time for each megabyte.
+        self.connection = (http.client.HTTPSConnection(address, timeout=seconds, context=tls) if tls
+                           else http.client.HTTPConnection(address, timeout=seconds))
 
     def __enter__(self):
         return self

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A small gRPC client without TLS, whose tests control the flow themselves, and the protobuf wire format."""
+"""A small client of gRPC and HTTP/2, whose tests control the flow themselves, and the protobuf wire format."""
 
 import collections
 import ctypes
@@ -7,7 +7,7 @@ import socket
 
 from harness.cluster import PATIENCE
 
-DATA, HEADERS, RESET, SETTINGS, WINDOW_UPDATE = 0, 1, 3, 4, 8
+DATA, HEADERS, RESET, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 3, 4, 6, 8
 END_STREAM, ACK, END_HEADERS = 1, 1, 4
 MAX_CONCURRENT_STREAMS, INITIAL_WINDOW_SIZE = 3, 4
 WINDOW_MAX = 2**31 - 1
@@ -57,8 +57,12 @@ def _literal(text):
 class GrpcClient:
     """Uses one connection. The server may send `window` bytes on each stream before finish() is called."""
 
-    def __init__(self, address, window=65_535):
+    def __init__(self, address, window=65_535, tls=None, awaits_settings=True):
         self.socket = socket.create_connection(address.split(":"), PATIENCE)
+        if tls:
+            tls.set_alpn_protocols(["http/1.1", "h2"])
+            self.socket = tls.wrap_socket(self.socket, server_hostname=address.split(":")[0])
+            assert self.socket.selected_alpn_protocol() == "h2", "the server has not selected HTTP/2"
         self.input = self.socket.makefile("rb")
         self.inflater = ctypes.c_void_p()
         _nghttp2.nghttp2_hd_inflate_new(ctypes.byref(self.inflater))
@@ -67,7 +71,7 @@ class GrpcClient:
         self.socket.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.send(SETTINGS, 0, 0, INITIAL_WINDOW_SIZE.to_bytes(2) + window.to_bytes(4))
         self.send(WINDOW_UPDATE, 0, 0, (WINDOW_MAX - 65_535).to_bytes(4))
-        while not self.settings:
+        while awaits_settings and not self.settings:
             self.read_frame()
 
     def __enter__(self):
@@ -83,10 +87,14 @@ class GrpcClient:
 
     def open(self, method, token=""):
         """Sends only the headers of a call, and returns its stream."""
-        self.last_stream += 2
         headers = {b":method": b"POST", b":path": method.encode(), b"content-type": b"application/grpc"}
         if token:
             headers[b"token"] = token.encode()
+        return self.send_headers(headers)
+
+    def send_headers(self, headers):
+        self.last_stream += 2
+        headers = {b":scheme": b"https", b":authority": b"localhost", **headers}  # A proxy needs them.
         self.send(HEADERS, END_HEADERS, self.last_stream,
                   b"".join(b"\0" + _literal(name) + _literal(text) for name, text in headers.items()))
         return self.last_stream
@@ -121,7 +129,23 @@ class GrpcClient:
     def call(self, method, request):
         return self.finish(self.begin(method, request))
 
+    def begin_http(self, method, path, body=b"", **headers):
+        """Sends a request that is not gRPC, and returns its stream."""
+        fields = {":method": method, ":path": path, **headers}
+        stream = self.send_headers({name.encode(): text.encode() for name, text in fields.items()})
+        self.send(DATA, END_STREAM, stream, body)
+        return stream
+
+    def fetch(self, method, path, body=b"", **headers):
+        """Returns the HTTP status and the text."""
+        stream = self.begin_http(method, path, body, **headers)
+        self.send(WINDOW_UPDATE, 0, stream, (WINDOW_MAX - self.window).to_bytes(4))
+        while stream not in self.ended:
+            self.read_frame()
+        return int(self.headers[stream].get(":status", 0)), self.bodies[stream].decode()
+
     def read_frame(self):
+        """Returns the type of the frame."""
         head = self.input.read(9)
         assert len(head) == 9, "the server has closed the connection"
         kind, flags, stream = head[3], head[4], int.from_bytes(head[5:])
@@ -136,6 +160,7 @@ class GrpcClient:
             self.send(SETTINGS, ACK, 0)
         if kind == RESET or (kind in (DATA, HEADERS) and flags & END_STREAM):
             self.ended.add(stream)
+        return kind
 
     def inflate(self, block):
         final, emitted = 1, 2

@@ -3,6 +3,7 @@
 
 The program in robustness/ sends the traffic, causes the faults and checks the recorded history.
 `tests/soak.sh robustness` runs many seeds, and also tests the checker with falsified histories.
+Each of its runs ends with an import and a restore into new clusters, where watches resume.
 With RAFTBUS_OLD_BIN, the members begin with that release, which must be the previous one, and are upgraded one by one.
 """
 
@@ -17,7 +18,7 @@ SEEDS = int(os.environ.get("RAFTBUS_ROBUSTNESS_SEEDS", "0"))  # 0 selects the sh
 FIRST_SEED = int(os.environ.get("RAFTBUS_SEED", "1"))
 OLD = os.environ.get("RAFTBUS_OLD_BIN", "") if SEEDS else ""
 # An upgrade runs `raftbus node --etcd`, whose members cannot be replaced through etcd's API.
-FAULTS = ["-faults", "kill,killall,term,pause,lag,freeze,move,cut"] if OLD else []
+FAULTS = ["-faults", "kill,killall,term,pause,lag,freeze,move,cut"] if OLD else ["-moves"]
 
 
 class Robustness(unittest.TestCase):

@@ -52,6 +52,16 @@ class Rehearsals(unittest.TestCase):
         self.assertRegex(self.members.refusal(member, *flags), pattern)
         self.assertEqual(member.etcd_files(), files)
 
+    def test_the_rehearsal_and_the_switch_name_the_jobs_that_copy_the_database(self):
+        [member] = self.start_etcd(1)
+        warning = f"{member.data}/member/snap/db is a guard file.*change each such job to etcdctl snapshot save"
+        self.assert_report(0, warning)
+        self.switch()
+        member.logs(warning)
+        self.assertTrue((member.data / "member/snap/db").is_file())
+        self.members.ctl("snapshot", "save", self.members.directory / "backup.db")
+        self.assertIn(b"colour", (self.members.directory / "backup.db").read_bytes())
+
     def test_a_voter_must_answer_until_it_is_removed(self):
         first, second, third = self.start_etcd(3)
         self.assert_report(0, r"peer +m3 .* answers")

@@ -317,14 +317,15 @@ class MovingIn(Switching):
         self.members.stop()
         saved, dry_run = self.snapshot.read_bytes(), [PROGRAM, "import", "--from", "etcd", "--dry-run"]
         for source, typed in (self.snapshot, None), ("-", saved), (self.first.data, None), (self.database, None):
-            self.assertRegex(run_tool(*dry_run, source, typed=typed),
+            self.assertRegex(run_tool(*dry_run, "--accept-loss", source, typed=typed),
                              rf'(?s)would write {len(self.keys) - 1} keys.*"leased".*a user of etcd')
         self.assertIn("SHA-256", run_tool(*dry_run, typed=saved[:-1] + bytes([saved[-1] ^ 1]), fails=True))
         with Cluster(1) as cluster:
             cluster.wait_until_ready()
             target = ["-e", cluster.node(1).client]
             self.assertIn("import --from etcd", run_tool(PROGRAM, "restore", self.snapshot, *target, fails=True))
-            run_tool(PROGRAM, "import", "--from", "etcd", "--accept-loss", self.snapshot, *target)
+            run_tool(PROGRAM, "import", "--from", "etcd", "--accept-loss", "--without", "authentication", self.snapshot,
+                     *target)
             for key in self.keys[:2]:
                 with cluster.client(1) as client:
                     reply = client.done("GET", key=base64.b64decode(key["key"]))

@@ -27,7 +27,7 @@ MODULE_ENVIRONMENT = {"PYTHONPATH": str(ROOT / "tests/system")}
 PROGRAM = os.environ.get("RAFTBUS_BIN") or str(ROOT / "build" / "raftbus")
 # The same with hooks for tests (docs/internals/development.md, "Faults to inject").
 TEST_PROGRAM = os.path.join(os.path.dirname(PROGRAM), "raftbus-test")
-OLDEST, NEWEST = 14, 15  # the cluster versions that the program supports
+OLDEST, NEWEST = 15, 16  # the cluster versions that the program supports
 PATIENCE = 30  # seconds until "eventually" has failed
 _STEP = 0.01  # seconds between two looks
 _PR_SET_PDEATHSIG = 1
@@ -348,7 +348,8 @@ class Cluster:
         return eventually(equal, lambda: f"states are equal: {self.describe()}", seconds)
 
     def log_tails(self):
-        return "".join(f"\n--- node {node.number}, exit code {node.process.poll()}, end of its log\n{node.log_tail()}"
+        return "".join(f"\n--- node {node.number}, exit code {node.process.poll()}, end of its log\n"
+                       f"{node.sanitizer_report()[:2_000] or node.log_tail()}"
                        for node in self.nodes.values() if node.process)
 
     def describe(self):

@@ -37,6 +37,7 @@ class Network(contextlib.ExitStack):
         if subprocess.run(["unshare", "--net", "--mount", "sh", "-c", probe], capture_output=True).returncode:
             raise unittest.SkipTest("this test needs root, iproute2, and a kernel with veth, bridges and IPv6")
         self._directory, self._names = directory, [*names, WORKSTATION]
+        self._numbers = {name: number for number, name in enumerate(self._names, 1)}  # They end the addresses.
         self.pids = {name: self._boot(name) for name in self._names}
         switch = ["link add lan type bridge mcast_snooping 0"]
         for name in names:
@@ -47,10 +48,10 @@ class Network(contextlib.ExitStack):
                     f"address add {self.ipv4(name)}/24 dev lan", f"address add {self.ipv6(name)}/64 dev lan nodad")
 
     def ipv4(self, name: str) -> str:
-        return f"10.72.0.{self._names.index(name) + 1}"
+        return f"10.72.0.{self._numbers[name]}"
 
     def ipv6(self, name: str) -> str:
-        return f"fd00:72::{self._names.index(name) + 1}"
+        return f"fd00:72::{self._numbers[name]}"
 
     def on(self, name: str) -> list[str]:
         """The prefix of a command that runs on that machine, in the root directory."""
@@ -64,6 +65,25 @@ class Network(contextlib.ExitStack):
         for name in self._names:
             with self._hosts_file(name).open("a") as file:
                 file.writelines(f"{address} {host_name}\n" for address in addresses)
+
+    def withdraw(self, host_name: str) -> None:
+        """Removes a name from the hosts files of all machines, except for a machine's own name."""
+        for name in set(self._names) - {host_name}:
+            lines = self._hosts_file(name).read_text().splitlines(keepends=True)
+            self._hosts_file(name).write_text("".join(line for line in lines if line.split()[1:] != [host_name]))
+
+    def renumber(self, name: str) -> None:
+        """Gives the machine new addresses under its old name. Its old addresses become silent."""
+        self.ip(name, f"address del {self.ipv4(name)}/24 dev lan", f"address del {self.ipv6(name)}/64 dev lan")
+        self._numbers[name] = max(self._numbers.values()) + 1
+        self.ip(name, f"address add {self.ipv4(name)}/24 dev lan", f"address add {self.ipv6(name)}/64 dev lan nodad")
+        self.withdraw(name)
+        for other in set(self._names) - {name}:
+            with self._hosts_file(other).open("a") as file:
+                file.write(f"{self.ipv4(name)} {name}\n{self.ipv6(name)} {name}\n")
+
+    def drop_packets(self, name: str, drop: bool = True) -> None:
+        self.ip(WORKSTATION, f"link set to-{name} {'nomaster' if drop else 'master lan'}")
 
     def _hosts_file(self, name: str) -> pathlib.Path:
         return self._directory / f"{name}.hosts"

@@ -183,5 +183,16 @@ class Turns(unittest.TestCase):
                 events += "event" in reply
 
 
+class Archive(unittest.TestCase):
+    def test_the_text_of_a_binary_value_counts_as_work(self):
+        """Otherwise, one turn would escape two megabytes of a backlog, and send no heartbeat meanwhile."""
+        cluster = Cluster(1)
+        cluster.node(1).options = ["--archive", cluster.directory / "archive"]
+        with cluster:
+            cluster.wait_until_ready()
+            self.assertTrue(cluster.ask(1, "SET", key="binary", value=bytes(150_000))["ok"])
+            eventually(lambda: cluster.status(1)["most_work"] > 60_000, "that value has used up a burst", 5)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -49,7 +49,7 @@ class Advice(unittest.TestCase):
             self.assertIn(kind, WITH_TESTS + WITH_REASON)
             for test in text.split() if kind in WITH_TESTS else []:
                 module, name = test.split(".")
-                self.assertTrue((ROOT / "tests/bats" / test).exists() or name in names_in(module), test)
+                self.assertTrue(any(ROOT.glob(f"tests/*/{test}")) or name in names_in(module), test)
 
     def test_new_advice_is_noticed(self):
         for source, expected in (('fail("it is broken", "stop it, and mo"\n "ve the directory away");', 1),

@@ -26,12 +26,14 @@ NOTATIONS = {"mermaid", "abnf"}
 RUN_ELSEWHERE = [
     ("docs/clients/python.md", "system/client_libraries/clients_test.py", "python"),
     ("docs/clients/javascript.md", "system/client_libraries/clients_test.py", "js"),
+    ("docs/clients/testing.md", "system/client_libraries/clients_test.py", "python js"),
     ("docs/clients/cpp.md", "system/client_libraries/library_test.py", "cpp"),
     ("docs/clients/c.md", "system/client_libraries/library_test.py", "c"),
     ("docs/clients/raw-zeromq.md", "system/client_libraries/recipes_test.py", "python js cpp"),
     *((f"docs/operations/{page}.md", "system/manual/runbooks_test.py", "sh")
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
     *((f"docs/etcd/{page}.md", "system/manual/runbooks_test.py", "sh") for page in ("operate", "members", "tls")),
+    ("docs/operations/offsite.md", "packages/offsite.sh", "sh"),
     ("docs/operations/kubernetes.md", "system/k8s/kubernetes_soak.py", "sh"),
     ("docs/etcd/kubeadm.md", "system/k8s/kubeadm_soak.py", "sh"),
     ("docs/start/tutorials/machine.md", "system/user_machine/machine_examples_test.py", "cmake cpp diff console"),
@@ -39,10 +41,10 @@ RUN_ELSEWHERE = [
 ]
 # reason: (the language of a block that may give it, what that block has to contain)
 NOT_RUN = {
-    "needs root": ("sh", r"\bsudo |^docker |cmake --install"),
+    "needs root": ("sh", r"\bsudo |^docker |^apt-get |cmake --install"),
     "needs other machines": ("sh", r"^(scp|ssh) "),
     "needs another store": ("sh", r"^etcd(ctl|utl) |db\.before-raftbus"),
-    "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|bench/(compare\.sh|publish\.py)|build/(dev|daily)/"),
+    "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|bench/publish\.py|build/(dev|daily)/"),
     "a diagram": ("text", "─|--"),
     "a line of the log": ("text", r"\A.*\n\Z"),
     "for another program": ("yaml", "scrape_configs"),
@@ -55,6 +57,8 @@ def fate(block):
     """Where the block is run: "here", "elsewhere" or "nowhere"."""
     if block.mark.startswith("quoted from "):
         source = (ROOT / block.mark.removeprefix("quoted from ")).read_text()
+        if block.mark.endswith(".md"):  # The blocks of a page are indented within its lists.
+            source = re.sub(r"(?m)^   ", "", source)
         assert set(block.text.splitlines()) <= set(source.splitlines()), f"{block}: a wrong quotation"
         return "elsewhere"
     if block.mark == LOCAL_CLUSTER:
@@ -258,7 +262,9 @@ class Recipes(Traces):
 
     def follow(self, block):
         [(command, _), *_] = block.steps()
-        if command.startswith("holder="):
+        if command == "raftbus scan lock/builds":
+            self.stuck_semaphore(block)
+        if command.startswith(("holder=", "raftbus scan lock/")):
             Scene.follow(self, block)
             assert self.holder.finish()[0] == 74, "the holder has not lost its lock"
             return
@@ -290,10 +296,17 @@ class Recipes(Traces):
     def call_of_a_library(self):
         self.reader.succeed("""python3 -c 'import raftbus; raftbus.SyncClient().set("orders/17", "paid")'""")
 
-    def stuck_lock(self):
-        command = [PROGRAM, "-e", self.cluster.node(1).client, "lock", "nightly", "--", "sleep", "600"]
+    def stuck_semaphore(self, block):
+        self.stuck_lock("builds", "--limit", "3")
+        shown, real = (re.search(r"holder/(\w+)", text)[1]
+                       for text in (block.text, "\n".join(self.reader.succeed("raftbus scan lock/builds"))))
+        self.instead[shown] = real
+        self.reader.varying = re.compile(rf"{shown}|{real}|{self.reader.varying.pattern}")
+
+    def stuck_lock(self, name="nightly", *options):
+        command = [PROGRAM, "-e", self.cluster.node(1).client, "lock", name, *options, "--", "sleep", "600"]
         self.holder = self.stack.enter_context(Terminal(command))
-        eventually(lambda: self.cluster.ask(1, "GET", key="lock/nightly").get("value"), "the lock is held")
+        eventually(lambda: self.cluster.ask(1, "GET", key=f"lock/{name}").get("value"), "the lock is held")
 
 
 class Backups(Scene):

@@ -55,6 +55,22 @@ class HelpMessages(unittest.TestCase):
         self.assertIn("Reply: gateway -> client", self.screen("Reply"))
         self.assertRegex(self.screen("Append"), r"(?s)Append: replicator -> storage.*Append: client -> gateway")
 
+    def test_each_subcommand_has_help(self) -> None:
+        def page(*words: str) -> str:
+            return subprocess.check_output([PROGRAM, *words], text=True)
+
+        for verb in "keys", "members", "lease", "quota", "config":
+            listed = page("help", verb).partition("Subcommands:\n")[2].partition("\n\n")[0]
+            names = re.findall(r"(?m)^  ([a-z-]+)", listed)
+            self.assertIn("list", names, verb)
+            for name in names:
+                self.assertRegex(page("help", verb, name),
+                                 f"(?s)^Usage: raftbus {verb} {name} .*Examples:\n  raftbus {verb} {name}")
+        self.assertEqual(page("keys", "rotate", "--help"), page("help", "keys", "rotate"))
+        self.assertEqual(["--grace" in page("help", "keys", name) for name in ("rotate", "grant")], [True, False])
+        for verb, word in ("debug", "bundle"), ("check", "ready"), ("completion", "zsh"):
+            self.assertEqual(page("help", verb, word), page("help", verb))
+
     def test_a_mistake_gets_advice(self) -> None:
         for words, advice in ((["messages", "apendentries"], "did you mean AppendEntries?"),
                               (["messages", "xyzzy"], "run raftbus help messages"),

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The hosts db1 to db4 of docs/operations/deploy.md, as directories and loopback ports of one machine.
+"""The hosts db1 to db5 of docs/operations/deploy.md, as directories and loopback ports of one machine.
 
-The runbooks are typed unchanged. This file is the `ssh`, `scp`, `systemctl`, `chown` and `raftbus` that
+The runbooks are typed unchanged. This file is the `ssh`, `scp`, `systemctl`, `chown`, `install` and `raftbus` that
 they find: each maps a host's paths and addresses, and then runs the real shell, copy or node.
 With a Network, the addresses stay unchanged and each host's programs run in its namespaces.
 Owns: that mapping, and what systemd does with launch/raftbus.service. Must not know: any runbook.
@@ -20,7 +20,7 @@ import socket
 import subprocess
 import sys
 
-NAMES = ["db1", "db2", "db3", "db4"]
+NAMES = ["db1", "db2", "db3", "db4", "db5"]
 PORTS_PER_HOST = 5
 CLIENT_PORT = 7238
 UNIT = pathlib.Path(__file__).resolve().parents[3] / "launch/raftbus.service"
@@ -69,6 +69,13 @@ class Host:
     def log(self) -> pathlib.Path:
         return self.path("/var/log/journal")
 
+    def runs(self) -> bool:
+        try:
+            pid = self.path("/run/raftbus.pid").read_text()
+            return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z"
+        except (FileNotFoundError, ProcessLookupError):
+            return False
+
     def signal(self, number: int) -> None:
         """Signals the node if it runs, and waits for its exit."""
         pid_file = self.path("/run/raftbus.pid")
@@ -83,7 +90,7 @@ class Host:
 def install(top: pathlib.Path, first_port: int, program: str) -> pathlib.Path:
     """Creates the hosts as the package leaves them. Returns the directory to put first in PATH."""
     for name in NAMES:
-        for directory in "/root", "/run", "/etc/raftbus", "/var/lib/raftbus", "/var/log":
+        for directory in "/root", "/run", "/etc/raftbus", "/var/lib/raftbus", "/var/lib/raftbus-keys", "/var/log":
             Host(top, first_port, name).path(directory).mkdir(parents=True)
     commands = top / "bin"
     commands.mkdir()
@@ -113,6 +120,12 @@ def chown(_: Host, owner: str, *files: str) -> None:
     assert owner == "raftbus:" and files and all(map(os.path.exists, files)), (owner, files)
 
 
+def install_file(_: Host, option: str, owner: str, *words: str) -> None:
+    """Runs the real install without the owner, for the reason that chown() gives."""
+    assert (option, owner) == ("-o", "raftbus"), (option, owner)
+    os.execv("/usr/bin/install", ["install", *words])
+
+
 def raftbus(here: Host, *words: str) -> None:
     environment = {name: here.with_addresses(value) for name, value in os.environ.items()}
     command = [*here.program(), *map(here.with_addresses, words)]
@@ -136,6 +149,7 @@ def start(host: Host) -> None:
         host.path(directory).mkdir(exist_ok=True)
     words = unit["ExecStart"][0].split()[1:]
     config = host.path(words[words.index("--config") + 1])
+    assert os.path.dirname(assignments(config)["keys"][0]) in writable, "an invited node cannot create its key file"
     for option in "audit", "archive", "backup-dir":
         assert set(assignments(config)[option]) <= set(writable), f"{option} is read-only under the unit"
     host.path("/run/raftbus.conf").write_text(host.with_paths(host.with_addresses(config.read_text())))
@@ -165,7 +179,8 @@ def start(host: Host) -> None:
 def systemctl(here: Host, *words: str) -> None:
     match words:
         case ["start", "raftbus"] | ["enable", "--now", "raftbus"]:
-            start(here)
+            if not here.runs():
+                start(here)
         case ["stop", "raftbus"] | ["disable", "--now", "raftbus"]:
             here.signal(signal.SIGTERM)
         case ["restart", "raftbus"]:
@@ -175,7 +190,7 @@ def systemctl(here: Host, *words: str) -> None:
             sys.exit(f"hosts.py does not implement systemctl {shlex.join(words)}")
 
 
-COMMANDS = {command.__name__: command for command in (ssh, scp, chown, raftbus, systemctl)}
+COMMANDS = {command.__name__: command for command in (ssh, scp, chown, raftbus, systemctl)} | {"install": install_file}
 
 if __name__ == "__main__":
     COMMANDS[sys.argv[3]](Host(pathlib.Path(sys.argv[1]), int(sys.argv[2]), os.environ.get("HOST_NAME", "")),

@@ -61,7 +61,6 @@ def replay_all():
     set_flags, up = 0x8914, 1
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, set_flags, struct.pack("16sH22x", b"lo", up))
-    output_of("launch/cluster.sh up")  # the README's first command
     for command, shown in steps():
         replay(command, shown)
         print(f"$ {command}")

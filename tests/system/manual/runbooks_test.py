@@ -64,21 +64,41 @@ class Coverage(unittest.TestCase):
         self.assertEqual(set(PROCEDURES), tested)
 
 
+class Length(unittest.TestCase):
+    def test_each_routine_takes_few_commands(self) -> None:
+        """A loop counts once for each host. The commands of one ssh count as one."""
+        limits = {"Set up three hosts": 12, "Replace a node": 5, "Recover from quorum loss": 15, "Restore": 10}
+        for heading, limit in limits.items():
+            text = "".join(block.text for block in PROCEDURES[heading])
+            text = re.sub(r"<<END\n.*?END|'[^']*'", "", text, flags=re.S)
+            text = re.sub(r"for n in ([\d ]+); do(.*?)done", lambda loop: f"{loop[2]}\n" * len(loop[1].split()),
+                          text, flags=re.S)
+            self.assertLessEqual(len([line for line in text.splitlines() if line.strip()]), limit, heading)
+
+
 class Deployment(unittest.TestCase):
-    def deploy(self, separate_machines: bool) -> None:
+    def deploy(self, separate_machines: bool, program: str = PROGRAM) -> None:
         place = Cluster(size=0)
         self.addCleanup(place.close)
         first_port = 0 if separate_machines else free_ports(hosts.PORTS_PER_HOST * len(hosts.NAMES))
         top = place.directory / "hosts"
-        commands = hosts.install(top, first_port, PROGRAM)
+        commands = hosts.install(top, first_port, program)
         self.hosts = {name: hosts.Host(top, first_port, name) for name in hosts.NAMES}
         if separate_machines:
-            self.network = self.enterContext(Network(place.directory, *hosts.NAMES[:3]))
+            self.network = self.enterContext(Network(place.directory, *hosts.NAMES))
             for name in self.network.pids:
                 hosts.Host(top, 0, "" if name == WORKSTATION else name).move_into(self.network.on(name))
         self.shell = self.enterContext(Reader(place))  # Its end also ends the nodes.
         self.shell.succeed(f"PATH={commands}:$PATH\n{SHELL_SETUP}")
-        self.follow("Set up three hosts")
+        if program != PROGRAM:  # An earlier release needs its ID, and knows no invitations.
+            self.follow("Set up three hosts", slice(2))
+            self.output("cp raftbus.conf current.conf && sed -i /^invitation/d raftbus.conf")
+            for n in 1, 2, 3:
+                self.hosts[f"db{n}"].path("/etc/raftbus/has-run.env").write_text(f"RAFTBUS_ID={n}\n")
+            self.follow("Set up three hosts", slice(2, 3))
+            self.output("mv current.conf raftbus.conf")
+        self.follow("Set up three hosts", slice(0 if program == PROGRAM else 3, None))
+        self.output("raftbus set shop/greeting hello --key-file shop.key")
 
     def follow(self, heading: str, steps: slice = slice(None)) -> None:
         """Every command of these steps must succeed, and print what the page shows."""
@@ -86,6 +106,11 @@ class Deployment(unittest.TestCase):
             code, printed = type_block(self.shell, block.text)
             if code != 0 or missing(block.output.splitlines(), "\n".join(printed)):
                 self.fail("\n".join([f"{block}:", *printed, self.log_tails()]))
+
+    def restore_with_new_node_keys(self) -> None:
+        self.follow("Restore", slice(2))
+        self.follow("Restore with new node keys")
+        self.follow("Restore", slice(2, None))
 
     def log_tails(self) -> str:
         return "\n".join(f"{name}: {line}" for name, host in self.hosts.items() if host.log().exists()
@@ -121,6 +146,9 @@ class Deployment(unittest.TestCase):
         files = self.hosts["db1"].path("/var/lib/raftbus-archive").iterdir
         eventually(lambda: any(key.encode() in file.read_bytes() for file in files()), f"{key} is archived")
 
+    def wait_for_credentials(self, *nodes: int) -> None:
+        eventually(lambda: tuple(self.node_credentials()) == nodes, self.log_tails)
+
     def node_credentials(self) -> dict[int, str]:
         return {node["node"]: node["public_key"]
                 for node in json.loads(self.output("raftbus keys list -o json"))["nodes"]}
@@ -137,6 +165,11 @@ class SeparateMachines(Deployment):
                  "probe.request('GET', '/livez'); print(probe.getresponse().status)")
         self.assertEqual(self.output(shlex.join([*self.network.on(WORKSTATION), sys.executable, "-c", fetch])), "200")
         self.assertNotIn("only on loopback", self.hosts["db1"].log().read_text())
+        self.lose("db2")
+        self.follow("Replace a node")
+        self.wait_for_credentials(1, 3, 4)
+        self.assert_serves(1, 3, 4)
+        self.output("raftbus log-level info --key-file ops.key")
 
 
 class Runbooks(Deployment):
@@ -178,11 +211,29 @@ class Runbooks(Deployment):
     def test_replace_and_remove(self) -> None:
         self.lose("db2")
         self.follow("Replace a node")
-        self.output("ssh db4 systemctl restart raftbus")  # It no longer has the operator's key file.
+        self.wait_for_credentials(1, 3, 4)
+        self.follow("Replace a node", slice(1, 3))  # An operator may repeat the steps.
+        self.output("ssh db4 systemctl restart raftbus")
         self.assert_serves(1, 3, 4)
         self.follow("Remove a node")
         self.assert_serves(1, 4)
         self.assertEqual(list(self.node_credentials()), [1, 4])
+
+    def test_a_new_node_on_the_host_of_the_lost_one(self) -> None:
+        self.lose("db2")
+        self.output("ssh db2 'rm -r /var/lib/raftbus{-keys,-audit,-archive}/*' && raftbus members remove 2")
+        for block in PROCEDURES["Replace a node"]:
+            self.assertEqual(type_block(self.shell, block.text.replace("db4", "db2"))[0], 0, self.log_tails())
+        self.wait_for_credentials(1, 3, 4)
+        self.assertEqual(self.output("raftbus get shop/greeting -e db2:7238 --key-file shop.key"), "hello")
+
+    @covers("Add a node")
+    def test_add(self) -> None:
+        [invite] = PROCEDURES["Replace a node"][0].commands()
+        self.output(invite.replace("--replace 2", ""))
+        self.follow("Replace a node", slice(1, 2))
+        self.follow("Add a node")
+        self.assert_serves(1, 2, 3, 4)
 
     @covers("Repair a node")
     def test_repair_of_a_damaged_node_and_of_an_empty_one(self) -> None:
@@ -196,7 +247,7 @@ class Runbooks(Deployment):
         self.follow("Repair a node")
         self.assert_serves(1, 2, 3)
 
-    @covers("Back up without a quorum", "Recover from quorum loss", "Add a node")
+    @covers("Back up without a quorum", "Recover from quorum loss")
     def test_quorum_loss(self) -> None:
         self.assert_serves(1, 2, 3)
         self.lose("db2")
@@ -204,17 +255,14 @@ class Runbooks(Deployment):
         self.follow("Back up without a quorum")
         self.assertIn("shop/greeting", self.output("raftbus export --backup last.rbb"))
         self.follow("Recover from quorum loss")
-        self.follow("Replace a node", slice(3))
-        self.follow("Add a node")
-        self.assert_serves(1, 4)
-        self.assertEqual(list(self.node_credentials()), [1, 4])
+        self.assert_serves(1, 4, 5)
+        self.wait_for_credentials(1, 4, 5)
 
     @covers("Back up", "Restore")
     def test_restore(self) -> None:
         self.output("raftbus quota set shop/ --keys 50 && lease=$(raftbus lease grant 1h --key-file shop.key)")
         self.follow("Back up")
         last = self.write("shop/late")
-        self.output("cp -p shop.key old.key")
         for name in "db1", "db2", "db3":
             self.lose(name)
         self.follow("Restore")
@@ -222,10 +270,9 @@ class Runbooks(Deployment):
         self.assertGreater(self.write("shop/new"), last)
         self.assertIn("shop/", self.output("raftbus quota"))
         self.output("raftbus lease renew $lease --key-file shop.key")
-        self.assert_refused("raftbus status --key-file old.key")
         self.assert_serves(1, 2, 3)
 
-    @covers("Point-in-time restore")
+    @covers("Point-in-time restore", "Restore with new node keys")
     def test_restore_to_the_moment_before_a_mistake(self) -> None:
         self.follow("Back up")
         self.write("shop/late")
@@ -233,12 +280,16 @@ class Runbooks(Deployment):
         self.output("MOMENT=$(date '+%F %T.%6N'); raftbus delete --prefix shop/")
         self.write("shop/mistake")
         self.wait_for_archive("shop/mistake")
-        self.follow("Restore", slice(4))
-        self.follow("Point-in-time restore")
+        self.follow("Point-in-time restore", slice(1))
+        self.follow("Restore", slice(3))
+        self.follow("Point-in-time restore", slice(1, 2))
+        self.follow("Restore", slice(4, 5))
         self.assertEqual(self.output("raftbus scan shop/ --keys-only").split(), ["shop/greeting", "shop/late"])
-        self.output("SECONDS=0; until [ $(date +%Y%m%d-%H%M%S) != $STAMP ]; do sleep 1; done")
-        self.follow("Restore")  # The files of the first restore are still there.
+        self.output("now=$(date +%s) SECONDS=0; until (($(date +%s) > now)); do sleep 1; done")
+        self.restore_with_new_node_keys()  # The files of the first restore are still there.
         self.assertEqual(self.output("raftbus scan shop/ --keys-only"), "shop/greeting")
+        self.assert_refused("raftbus keys list --key-file keys/admin.key")
+        self.assert_serves(1, 2, 3)
 
     @covers("Restore volume snapshots")
     def test_volume_snapshots(self) -> None:

@@ -243,9 +243,9 @@ class Diagnosis(unittest.TestCase):
 
     def test_a_version_held_back_and_a_wrong_clock(self):
         cluster = Cluster()
-        cluster.node(3).hooks = {"RAFTBUS_FAKE_VERSIONS": "14"}
+        cluster.node(3).hooks = {"RAFTBUS_FAKE_VERSIONS": "15"}
         tab, _, one, _ = self.start(cluster)
-        self.assertIn("at version 14", tab.names("version", 3))
+        self.assertIn("at version 15", tab.names("version", 3))
         cluster.node(one).kill()
         cluster.node(one).environment = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0],
                                          "FAKETIME": "-600", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}

@@ -63,7 +63,8 @@ class Traces(WithClusters):
                          set(re.findall(r"^  (\S+)", overview, re.MULTILINE)))
         for words in commands:
             with self.subTest(words):
-                self.assertRegex(self.cli(cluster, *words, "--trace").stdout, r"gateway +Reply")
+                command = [*self.command(cluster, words[0], "--trace"), *map(str, words[1:])]
+                self.assertRegex(subprocess.check_output(command, text=True), r"gateway +Reply")
         traced = json.loads(self.cli(cluster, "count", "k", "--trace", "-o", "json").stdout)
         self.assertEqual(set(traced), {"reply", "took_us", "events"})
         refused = self.cli(cluster, "set", "k", "v", "--if-value", "other", "--trace", exits=1)

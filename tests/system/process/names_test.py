@@ -85,7 +85,7 @@ class Names(unittest.TestCase):
         node = site.start("both", options=("--keys", f"{keys}/n1.key"))
         before = site.listeners()
         site.raftbus("keys", "rotate", "n1", "--node-file", f"{keys}/n1.key", "--key-file", f"{keys}/admin.key",
-                     "-e", "both:7238", "--timeout", "30s")
+                     "--grace", "1h", "-e", "both:7238", "--timeout", "30s")
         eventually(lambda: "now uses its new credential" in node.log.read_text(), node.log_tail)
         eventually(lambda: all(site.listeners().get(address, before[address]) != before[address]
                                for address in ("10.72.0.1:7239", "[fd00:72::1]:7239")),

@@ -29,6 +29,23 @@ class Surroundings(WithClusters):
             from_stdin = subprocess.run([*CLOSED, *self.command(cluster, "set", "k", "--file", "-")], check=False)
             self.assertEqual(from_stdin.returncode, 2, "a closed stdin is not an empty value")
 
+    @unittest.skipUnless(os.geteuid() == 0, "this test needs root")
+    def test_a_state_that_only_a_capability_reveals_is_not_replaced(self):
+        cluster = self.cluster()
+        node = cluster.node(1)
+        self.done(cluster, "SET", key="kept", value="v")
+        self.done(cluster, "SNAPSHOT")
+        self.stop(cluster)
+        tables = set(node.data.glob("state/*.sst"))
+        node.prefix = ["setpriv", "--reuid=65534", "--pdeathsig=KILL", "--inh-caps=+dac_override",
+                       "--ambient-caps=+dac_override"]
+        cluster.start()
+        self.assertNotEqual(node.process.wait(PATIENCE), 0)
+        self.assertTrue(tables and all(table.exists() for table in tables))
+        node.prefix = []
+        cluster.start()
+        self.assertEqual(self.done(cluster, "GET", key="kept")["value"], b"v")
+
     def test_a_log_that_nobody_reads_costs_only_lines(self):
         pipe = self.home / "pipe"
         os.mkfifo(pipe)

@@ -12,6 +12,9 @@ import threading
 import time
 import unittest
 
+from hardships.loads import PoliteClient
+from hardships.modes import Tls
+from hardships.trial import Trial, etcd_snapshot, largest_value, renewed_certificate
 from harness.cluster import PATIENCE, Cluster, eventually
 from etcd_api.etcd_port import EtcdCluster, JsonClient, etcdctl
 from observability.metrics_test import figure, get, with_http
@@ -104,6 +107,29 @@ class WholeNode(unittest.TestCase):
         for node in nodes:
             node.terminate()
             self.assertEqual(node.process.wait(PATIENCE), 0, node.log_tail())
+
+
+class Relay(unittest.TestCase):
+    def test_members_with_tls_serve_through_a_restart_and_a_new_certificate(self):
+        """The relay and the etcd port share the threads of the pool with the actors."""
+        cluster = Tls()
+        for member in cluster.nodes.values():
+            member.options.append("--election-timeout=3000")
+            del member.environment["LD_PRELOAD"]
+        with cluster:
+            trial = Trial(cluster)
+            with PoliteClient(cluster.caller(trial.near)) as first, PoliteClient(cluster.caller(trial.far)) as second:
+                renewed_certificate(trial)
+                largest_value(trial)
+                cluster.node(trial.third).stop()
+                cluster.start(trial.third)
+                cluster.node(trial.third).wait()
+                etcd_snapshot(trial)
+                for check in trial.last_checks:
+                    check()
+            self.assertTrue(first.written and second.written)
+            for member in cluster.nodes.values():
+                member.stop()
 
 
 class Reports(unittest.TestCase):

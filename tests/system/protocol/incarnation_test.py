@@ -130,7 +130,7 @@ class HistoriesThatBreakOff(unittest.TestCase):
             self.assertIn("no revisions are left", cluster.ask(1, "INCARNATE", above=0)["message"])
             with self.assertRaises(subprocess.CalledProcessError) as refused:
                 raftbus("restore", "--volumes", at=cluster)
-            self.assertIn("nothing was changed: no revisions are left", refused.exception.stderr)
+            self.assertIn("the revisions cannot be raised", refused.exception.stderr)
             self.assertTrue(cluster.ask(1, "SET", key="k", value="v")["ok"])
 
     def test_a_cluster_whose_volumes_were_put_back(self):

@@ -15,7 +15,7 @@ SMALL_LOG = ["--segment-bytes", "64KiB", "--log-keep-bytes", "1", "--log-keep-en
 
 
 def rotate_node(cluster, number, *options):
-    cluster.cli("keys", "rotate", f"n{number}", "--node-file", cluster.file(f"n{number}"), *options)
+    cluster.cli("keys", "rotate", f"n{number}", "--node-file", cluster.file(f"n{number}"), "--grace", "1h", *options)
     cluster.node(number).wait_for_line("uses its new credential")
 
 
@@ -59,7 +59,7 @@ class Rotation(unittest.TestCase):
             cluster.done(3, "KEYS")
             cluster.node(3).kill()
             self.assertIn("node 3 would not learn",
-                          cluster.cli("keys", "rotate", "n1", "--node-file", cluster.file("n1"), exits=2))
+                          cluster.cli("keys", "rotate", "n1", "--node-file", cluster.file("n1"), "--grace", "1h", exits=2))
             rotate_node(cluster, 1, "--force")
             cluster.cli("keys", "revoke", "leaver")
             compact(cluster, 1, 2)

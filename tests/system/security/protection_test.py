@@ -2,9 +2,10 @@
 """No start, restore or change of a user drops a protection silently."""
 
 import stat
+import subprocess
 import unittest
 
-from harness.cluster import eventually
+from harness.cluster import PROGRAM, eventually
 from harness.commands import WithClusters
 from harness.secure import SecureCluster
 
@@ -37,18 +38,45 @@ class Protection(WithClusters):
         self.cli(plain, "restore", self.file, "--without", "authentication")
         self.assertEqual(self.contents(plain), {b"password": b"swordfish"})
 
-    def test_a_rotation_needs_a_grace_and_a_grant_removes_nothing_unasked(self):
+    def test_a_rotation_needs_a_grace_with_a_unit(self):
+        cluster = self.enterContext(SecureCluster(1))
+        cluster.add("shop", "--write", "shop/")
+        for words, shortest in (["shop"], "0"), (["n1", "--node-file", cluster.file("n1")], "5s"):
+            self.assertIn(f"--grace {shortest} ", cluster.cli("keys", "rotate", *words, exits=2))
+            for bare in "24", "7.5":
+                self.assertIn(f"write {bare}h", cluster.cli("keys", "rotate", *words, "--grace", bare, exits=2))
+            cluster.cli("keys", "rotate", *words, "--grace", shortest)
+
+    def test_the_lifetime_of_a_token_needs_a_unit(self):
+        for ttl, is_refused in ("300", True), ("300s", False), ("0", False):
+            done = subprocess.run([PROGRAM, "node", "--print-config", "--etcd-token-ttl", ttl],
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual((done.returncode, "has no unit" in done.stderr), (2 * is_refused, is_refused), done)
+
+    def test_a_grant_removes_nothing_unasked(self):
         cluster = self.enterContext(SecureCluster(1))
         cluster.add("shop", "--read", "config/", "--write", "shop/")
-        self.assertIn("--grace 0", cluster.cli("keys", "rotate", "shop", exits=2))
-        for words, lost in [(["--read", "other/"], 'write "shop/"'), (["--write", "shop/"], 'read "config/"'),
-                            (["--read", "", "--write", "shop/x"], 'write "shop/"'),
-                            (["--role", "watcher"], "the role app")]:
-            self.assertRegex(cluster.cli("keys", "grant", "shop", *words, exits=2), f"(?s){lost}.*--replace")
-        cluster.cli("keys", "grant", "shop", "--write", "s", "config/")
-        cluster.cli("set", "config/k", "v", key=cluster.file("shop"))
+        self.assertRegex(cluster.cli("keys", "grant", "shop", "--role", "watcher", exits=2),
+                         "(?s)the role app.*--replace")
+        for _ in range(2):
+            cluster.cli("keys", "grant", "shop", "--write", "cart/", "--read", "prices/")
+        shop = next(user for user in cluster.done(1, "KEYS")["names"] if user["name"] == "shop")
+        self.assertEqual((sorted(shop["read"]), sorted(shop["write"])),
+                         ([b"config/", b"prices/"], [b"cart/", b"shop/"]))
         cluster.cli("keys", "grant", "shop", "--read", "config/", "--replace")
         cluster.cli("set", "shop/k", "v", key=cluster.file("shop"), exits=6)
+
+    def test_the_refusal_of_a_lock_names_the_option_that_grants_it(self):
+        cluster = self.enterContext(SecureCluster(1))
+        cluster.add("shop", "--write", "shop/")
+        cluster.add("cron", "--lock", "shop/")
+        self.assertIn("keys grant shop --lock PREFIX",
+                      cluster.cli("lock", "shop/cron", "true", key=cluster.file("shop"), exits=6))
+        cluster.cli("keys", "grant", "shop", "--lock", "shop/")
+        for name, exit_of_write in ("shop", 0), ("cron", 6):
+            cluster.cli("lock", "shop/cron", "true", key=cluster.file(name))
+            cluster.cli("lock", "other", "true", key=cluster.file(name), exits=6)
+            cluster.cli("set", "shop/k", "v", key=cluster.file(name), exits=exit_of_write)
 
     def test_everything_that_a_node_creates_is_closed_to_other_users(self):
         cluster = self.cluster("--backup-dir", self.home / "new/backups", "--audit", self.home / "audit",

@@ -21,10 +21,10 @@ def rules():
 
 
 class SourceMap(unittest.TestCase):
-    def test_the_front_page_links_to_the_readme_of_each_source_folder(self):
+    def test_the_guide_for_contributors_links_to_the_readme_of_each_source_folder(self):
         self.assertIn(ROOT / "actors", FOLDERS)
         for folder in FOLDERS:
-            self.assertIn(f"({folder.name}/README.md)", (ROOT / "README.md").read_text())
+            self.assertIn(f"({folder.name}/README.md)", (ROOT / "CONTRIBUTING.md").read_text())
 
     def test_each_readme_links_to_files_that_exist_and_to_all_of_its_design_notes(self):
         for folder in FOLDERS:

@@ -72,6 +72,8 @@ class RollingUpgrade(unittest.TestCase):
             self.assertEqual(spoken(cluster), {OLDEST})
             self.assertEqual(cluster.status(1)["speaks"], [OLDEST, NEWEST])
             self.assertEqual(cluster.status(3)["speaks"], [OLDEST, OLDEST])
+            self.assertIn(f"{OLDEST}..{NEWEST}, cluster {OLDEST}", subprocess.run(
+                [PROGRAM, "status", "-e", cluster.node(1).client], capture_output=True, text=True, check=False).stdout)
             eventually(lambda: [m["speaks"] for m in cluster.ask(1, "MEMBERS")["members"]]
                        == [[OLDEST, NEWEST], [OLDEST, NEWEST], [OLDEST, OLDEST]], "MEMBERS tells each node's versions")
 

@@ -82,7 +82,7 @@ class Linking(machine_examples_test.Installed):
             eventually(lambda: printed("elect", leader) and
                        f"healthy: n{leader} is the leader, and 3 of 3" in printed("top", "--every", "100ms"),
                        lambda: printed("top"))
-            shows(r"speaks\n1 .*\n2 +connected .*\n3 +connected ")
+            shows(r"digest\n1 .*\n2 +connected .*\n3 +connected ")
         nodes[3].kill()
         shows(r"\n2 +connected .*\n3 +unreachable ")
 

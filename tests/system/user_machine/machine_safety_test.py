@@ -77,7 +77,7 @@ class ChangedProgram(Scene):
         self.assert_refuses_until_accepted(cluster, index)
 
         new = self.start(1, MACHINE_FLAW="doubles")
-        self.assertIn(f"entry {index} another reply", run(PROGRAM, "restore", backup, cluster=new, exits=2))
+        self.assertIn(f"entry {index} another reply", run(PROGRAM, "restore", backup, cluster=new, exits=5))
         run(PROGRAM, "restore", backup, "--accept-new-replies", cluster=new)
         self.assertEqual(MachineClient(new).query("total"), "14")
 
@@ -87,7 +87,7 @@ class ChangedProgram(Scene):
         self.assertTrue(cluster.ask(1, "SNAPSHOT")["ok"])
         backup = cluster.directory / "image.rbb"
         run(PROGRAM, "backup", backup, cluster=cluster)
-        self.assertIn("hash() differs after load()", run(PROGRAM, "restore", backup, cluster=new, exits=2))
+        self.assertIn("hash() differs after load()", run(PROGRAM, "restore", backup, cluster=new, exits=5))
         run(PROGRAM, "restore", backup, "--accept-new-replies", cluster=new)
         self.assertEqual(MachineClient(new).query("total"), "7")
 

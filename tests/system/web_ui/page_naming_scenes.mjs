@@ -166,6 +166,25 @@ export async function queuedLocks(etcdAddress) {
   await examine("registry");
 }
 
+/** The queue is longer than a page of keys. */
+export async function aSemaphore() {
+  const rows = page.locator("#locks tr", { hasText: "builds" });
+  const entry = (kind, number) => ({ key: `lock/builds\0queue/${kind}/${String(number).padStart(16, "0")}`, value: `limit=2 ${kind}-${number}` });
+  importKeys([entry("holder", 1), entry("holder", 2), ...Array.from({ length: 60 }, (_, number) => entry("waiter", number))]);
+  raftbus("set", "lock/builds", "queue limit=2 ttl_ms=7200000", "--ttl", "2h");
+  await sees("#locks tr", /buildslimit=2 holder-2limit=2 waiter-0limit=2 waiter-1.*waiter-9and more/);
+  await sees("#locks tr", /buildslimit=2 holder-1never/);
+  assert.equal(await rows.count(), 2);
+  await examine("semaphore");
+  await rows.first().locator("button").click();
+  await sees("#compare", "The holder is limit=2 holder-1");
+  await confirm();
+  await until("one holder is left", async () => await rows.count() === 1);
+  await page.locator("#locks-pager").getByText("Next").click();
+  await until("the next page omits the queue", async () => await rows.count() === 0);
+  await sees("#locks tr", /report\/worker-A/);
+}
+
 /** The cluster has the nodes 1, 2 and 3 at first. */
 export async function faultsAfterAChangeOfMembers(launcher) {
   const launch = (...words) => execFileSync(launcher, words, { stdio: "pipe" });

@@ -11,8 +11,8 @@ import {
   binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
 } from "./page_data_scenes.mjs";
 import {
-  aLinkInANewTab, aRenewedKey, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf, queuedLocks,
-  searchingWithinThePrefix, slowAndLostReplies,
+  aLinkInANewTab, aRenewedKey, aSemaphore, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf,
+  queuedLocks, searchingWithinThePrefix, slowAndLostReplies,
 } from "./page_naming_scenes.mjs";
 import { aLongPause, anEarlierRequest, followingARequest, playingARecording } from "./page_request_scenes.mjs";
 
@@ -133,7 +133,10 @@ const scenes = {
     await aLinkInANewTab();
   },
 
-  locks: () => queuedLocks(more[0]),
+  async locks() {
+    await queuedLocks(more[0]);
+    await aSemaphore();
+  },
 
   members: () => faultsAfterAChangeOfMembers(more[0]),
 

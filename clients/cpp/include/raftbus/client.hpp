@@ -218,7 +218,8 @@ public:
     Call<Counted> count(std::string_view prefix, const ReadOptions& options = {}) const;
     Call<Counted> count_range(std::string_view start, std::string_view end,
                               const ReadOptions& options = {}) const;
-    // Delete such keys, at one revision.
+    // Delete such keys, at one revision. An empty prefix is refused, also in a transaction:
+    // KeyRange::from("") deletes every key.
     Call<DeletedKeys> erase_prefix(std::string_view prefix, Timeout timeout = {}) const;
     Call<DeletedKeys> erase_range(std::string_view start, std::string_view end,
                                   Timeout timeout = {}) const;
@@ -289,6 +290,12 @@ public:
 
     // Takes a lock. Code::lock_held: another holder has kept it for LockOptions::wait.
     Call<Lock> lock(std::string_view name, const LockOptions& options = {}) const;
+    // As lock(), but any number of these readers hold the lock together. They exclude lock().
+    Call<Lock> shared_lock(std::string_view name, const LockOptions& options = {}) const;
+    // As lock(), but up to `limit` clients hold the lock together, and waiters are served in order.
+    // Code::bad_request: the present holders have another limit.
+    Call<Lock> semaphore(std::string_view name, std::int64_t limit,
+                         const LockOptions& options = {}) const;
 
     // Any op of docs/reference/protocol.md but WATCH, with its fields ("op" among them); gives the
     // whole reply.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// lock: a lock that is held, as docs/clients/coordination.md describes it. Client::lock() takes
-// one.
+// lock: a lock that is held, as docs/clients/coordination.md describes it. Client::lock(),
+// shared_lock() and semaphore() take one.
 //
 // Owns: the lock, which the client's thread renews. Must not know: what is done under it.
 #pragma once

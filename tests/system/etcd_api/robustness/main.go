@@ -23,6 +23,7 @@ var (
 	rate    = flag.Int("rate", 400, "requests per second, at most")
 	inject  = flag.Bool("inject", false, "falsify the history afterwards, to test the checker")
 	keep    = flag.Bool("keep", false, "keep the members' directories and logs")
+	moves   = flag.Bool("moves", false, "afterwards, import and restore the data into new clusters, and resume watches there")
 	faults  = flag.String("faults", "kill,killall,term,pause,lag,freeze,replace,move,cut", "the faults to draw from")
 	began   = time.Now()
 )
@@ -69,9 +70,18 @@ func main() {
 	traffic.start()
 	cluster.torment(now() + time.Duration(*seconds)*time.Second)
 	traffic.finish()
+	var saved []Move
+	for _, move := range cluster.moves() {
+		if *moves && cluster.succeeds(move.save...) {
+			saved = append(saved, move)
+		}
+	}
 	cluster.stopAll()
 
 	report := check(traffic.history)
+	for _, move := range saved {
+		cluster.playMove(move, report, traffic.final)
+	}
 	wrong := append(cluster.problems, report.wrong...)
 	fmt.Printf("seed %d\nfaults: %s\nchecked: %s\nerrors: %s\n", *seed, &cluster.tally, &report.tally, &traffic.errors)
 	if *inject && len(wrong) == 0 {
