@@ -9,6 +9,9 @@ import type { Data, Fields, LeaseLike, NodeLike, Value } from "./values.js";
 /** The options that every call takes. */
 export const CALL = ["timeoutMs", "signal"];
 
+/** Lies between the key of a lock and the rest of a key in its queue. */
+export const QUEUE_SEPARATOR = "\0queue/";
+
 const DURATIONS = new Set(["timeoutMs", "ttlMs", "waitMs", "expiresMs", "graceMs"]);
 const NUMBERS = new Set(["after", "ifRevision", "limit"]);
 const CONDITIONS = ["ifRevision", "ifValue", "ifAbsent"];
@@ -99,12 +102,17 @@ export function nodeId(node: NodeLike): number {
 
 /** The key of a lock. Names such as numbers and URLs are used in their text form. */
 export function lockKey(name: unknown): Data {
-  if (name instanceof Uint8Array) return Buffer.concat([Buffer.from("lock/"), name]);
+  const isBytes = name instanceof Uint8Array;
   if (name == null || typeof name === "function"
-    || (typeof name === "object" && `${name}`.startsWith("[object "))) {
+    || (!isBytes && typeof name === "object" && `${name}`.startsWith("[object "))) {
     throw new TypeError(`the name of a lock must be a string or bytes, not ${shown(name)}`);
   }
-  return `lock/${name}`;
+  const key = isBytes ? Buffer.concat([Buffer.from("lock/"), name]) : `lock/${name}`;
+  if (key.includes(QUEUE_SEPARATOR)) {
+    throw new RangeError(`the name of a lock must not contain ${shown(QUEUE_SEPARATOR)}, ` +
+      "which begins the keys of a queue");
+  }
+  return key;
 }
 
 const isData = (value: unknown): value is Data => typeof value === "string" || value instanceof Uint8Array;
@@ -112,6 +120,25 @@ const isData = (value: unknown): value is Data => typeof value === "string" || v
 /** Checks a range, for which a string or bytes are the prefix. `more` names the op's further fields. */
 export function checkedRange(call: string, range: Data | object, ...more: string[]): Fields {
   return isData(range) ? { prefix: range } : checked(call, range, ["prefix", "start", "end", ...more]);
+}
+
+/** As checkedRange, for a deletion. */
+export function deletedRange(call: string, range: Data | object, ...more: string[]): Fields {
+  const { all, ...fields } = checkedRange(call, range, "all", ...more);
+  if (all === undefined || all === false) return fields;
+  if (all !== true || ["prefix", "start", "end"].some((name) => name in fields)) {
+    throw new TypeError("all must be true or false, and excludes prefix, start and end");
+  }
+  return { ...fields, start: "", no_end: true };
+}
+
+/** Refuses an empty prefix, which an unset variable usually causes, also in the steps of a transaction. */
+export function checkDeletions(request: Fields): void {
+  if (request?.op === "DELETE" && request.prefix?.length === 0) {
+    throw new TypeError("an empty prefix would delete every key: to do that, use deleteRange({ all: true })");
+  }
+  if (request?.op !== "TXN") return;
+  for (const steps of [request.then, request.else]) if (Array.isArray(steps)) steps.forEach(checkDeletions);
 }
 
 /** Checks a selection of keys, for which a string or bytes are one key. */

@@ -161,21 +161,23 @@ export class Calls {
     for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
       const reply = call.signal?.aborted ? ABORTED : await this.#attempt(call);
       if (reply.ok) return reply;
-      const again = this.#mayRepeat(call, reply.error) && pause < this.#timeLeft(call);
+      const again = this.#mayRepeat(call, reply) && pause < this.#timeLeft(call);
       if (again) await sleep(pause, call.signal);
       // A busy event loop may end the pause after the deadline.
       if (!again || now() >= call.deadline) throw new RaftbusError(verdict(call, reply));
     }
   }
 
-  #mayRepeat(call: Call, code: string): boolean {
+  #mayRepeat(call: Call, refusal: Fields): boolean {
+    const code = refusal.error;
     if (call.final) return false;
     if (code === "SESSION_EXPIRED" && call.inSession) {
       if (this.#session === call.request.session) this.#session = undefined;
       call.request.session = undefined;
       return !call.doubtful; // the next session would not know of the earlier attempt
     }
-    return PASSING.has(code) && (REPEATABLE.has(call.request.op) || !call.doubtful);
+    const passing = PASSING.has(code) || this.nodes.expectsNewKey(refusal);
+    return passing && (REPEATABLE.has(call.request.op) || !call.doubtful);
   }
 
   async #attempt(call: Call): Promise<Fields> {

@@ -4,7 +4,7 @@
 
 import { CALL, checked, lockKey, toValue } from "./arguments.js";
 import { LocalCopy } from "./local_copy.js";
-import { Lock, type LockOptions } from "./lock.js";
+import { Lock, LOCK, type LockOptions } from "./lock.js";
 import type { Operations } from "./operations.js";
 import type { CallOptions, Data, Value } from "./values.js";
 
@@ -42,7 +42,8 @@ export class Election {
       throw new RangeError(`a candidate's value has ${bytes.length} bytes, and the limit is ${VALUE_BYTES_MAX}: ` +
         "store larger data in another key");
     }
-    return new Lock(this.#client, this.#name, options, Buffer.concat([SEPARATOR, bytes])).acquire();
+    const given = checked("campaign", options, LOCK);
+    return new Lock(this.#client, this.#name, given, Buffer.concat([SEPARATOR, bytes])).acquire();
   }
 
   /** The value of the current leader; null if nobody leads. */

@@ -5,12 +5,12 @@
 import { isMainThread } from "node:worker_threads";
 import { Decoder, Encoder } from "@msgpack/msgpack";
 import { explainFailedHandshake, WRONG_PORT } from "./handshake.js";
-import { hasName, lookUp } from "./names.js";
+import { hasName, HostName } from "./names.js";
 import { connectNative } from "./native_transport.js";
 import type { Key } from "./settings.js";
 import type { Transport, TransportEvents } from "./transport.js";
 import { failure, type Fields } from "./values.js";
-import { Waiter } from "./waiter.js";
+import { now, Waiter } from "./waiter.js";
 import { ZmtpTransport } from "./zmtp_transport.js";
 
 export const SILENCE_MS = 5000; // a node that owes a reply for this long counts as gone
@@ -80,24 +80,30 @@ export class Exchange {
 
 /**
  * Keeps connecting until it is closed. Each connection has a new socket, so that nothing which was
- * queued for an earlier one is sent late. `onNews` is called after each status and failure.
+ * queued for an earlier one is sent late. `onNews` is called after each status and failure. A link
+ * with a host name leaves a node for which `isWanted` is false, because the name may be stale.
  */
 export class Link {
   up = false;
   trouble = "no connection";
   tried = false; // the node has answered, or an attempt to connect has failed
   status: Fields = {};
+  statusAskedAt = 0; // `status` describes a later moment
   refusal?: Fields; // the last reply to STATUS on this connection, if it was an error
   readonly exchanges = new Map<number, Exchange>();
   #transport?: Transport; // absent between two connections
   #unsent: Buffer[] = [];
   #next?: NodeJS.Timeout;
   #awaited?: Promise<unknown>; // the lookup or diagnosis that this link is waiting for
+  #host?: HostName;
+  #untried: string[] = []; // numeric endpoints from the last lookup of the name
+  #reached = false; // a server at an address from that lookup has caused `trouble`
 
   constructor(
     readonly endpoint: string, private key: Key | undefined, private name: string,
-    private onNews: (link: Link) => void,
+    private onNews: (link: Link) => void, private isWanted: (link: Link) => boolean,
   ) {
+    if (hasName(endpoint)) this.#host = new HostName(endpoint);
     this.#connect();
   }
 
@@ -133,9 +139,21 @@ export class Link {
     this.#transport = undefined;
   }
 
+  reconnectWith(key: Key): void {
+    this.key = key;
+    if (!this.endpoint.startsWith("tcp://")) return;
+    this.close();
+    this.#connect();
+  }
+
   #connect(): void {
-    if (!hasName(this.endpoint)) return this.#connectTo(this.endpoint);
-    this.#after(lookUp(this.endpoint), (found) => this.#tryInTurn(found, "the host name cannot be resolved"));
+    if (!this.#host) return this.#connectTo(this.endpoint);
+    this.#after(this.#host.addresses(), (found) => {
+      this.#untried = found;
+      this.#reached = false;
+      if (found.length) this.#connectTo(this.#untried.shift()!);
+      else this.#tryNextAddress("the host name cannot be resolved");
+    });
   }
 
   /** Continues with the result, unless the link is closed first. */
@@ -146,13 +164,18 @@ export class Link {
     });
   }
 
-  #tryInTurn([first, ...others]: string[], trouble: string): void {
-    if (!first) return this.#reconnect(trouble, LOOK_UP_AFTER_MS);
+  /** The fault of a server that was `reached` explains more than an address without a server. */
+  #tryNextAddress(trouble: string, reached = false): void {
     this.close();
-    this.#connectTo(first, (reason) => this.#tryInTurn(others, reason));
+    if (reached || !this.#reached) {
+      this.trouble = trouble;
+      this.#reached = reached;
+    }
+    if (this.#untried.length) this.#connectTo(this.#untried.shift()!);
+    else this.#connectAfter(LOOK_UP_AFTER_MS);
   }
 
-  #connectTo(endpoint: string, unreachable?: TransportEvents["unreachable"]): void {
+  #connectTo(endpoint: string): void {
     const key = endpoint.startsWith("tcp://") ? this.key : undefined;
     const events: TransportEvents = {
       up: () => {
@@ -165,21 +188,27 @@ export class Link {
         this.close();
         this.#after(explainFailedHandshake(endpoint, Boolean(key)), (trouble) => this.#reconnect(trouble));
       },
-      unreachable,
+      unreachable: this.#host && ((reason) => this.#tryNextAddress(reason)),
       retrying: () => this.#report(),
     };
     try {
-      this.#transport = isMainThread
+      // The addon encrypts faster, but needs twice the CPU time for each reply.
+      this.#transport = key && isMainThread
         ? connectNative(endpoint, key, events) : new ZmtpTransport(endpoint, key, events);
     } catch (error) { // for example, no file descriptor is left
       this.#after(Promise.resolve(String(error)), (trouble) => this.#reconnect(trouble));
     }
   }
 
-  #reconnect(trouble: string, afterMs = RECONNECT_AFTER_MS): void {
+  #reconnect(trouble: string): void {
+    if (this.#host && !this.isWanted(this)) return this.#tryNextAddress(trouble, true);
     this.close();
     this.trouble = trouble;
-    this.#next = setTimeout(() => this.#connect(), afterMs);
+    this.#connectAfter(RECONNECT_AFTER_MS);
+  }
+
+  #connectAfter(ms: number): void {
+    this.#next = setTimeout(() => this.#connect(), ms);
     this.#report();
   }
 
@@ -197,14 +226,23 @@ export class Link {
     }
   }
 
+  #poll(): void {
+    if (!this.#host || this.isWanted(this)) void this.#keepAsking();
+    else this.#reconnect(this.refusal?.message ?? "the node belongs to another cluster");
+  }
+
   // Its reply waits behind all others, so this also drops a backlog that only grows.
   async #keepAsking(introduction: Fields = {}): Promise<void> {
     const transport = this.#transport;
+    const askedAt = now();
     const reply = await this.ask({ op: "STATUS", timeout_ms: 1000, ...introduction }, SILENCE_MS);
     if (transport !== this.#transport) return;
     if (!reply.id) return this.#reconnect("it does not answer");
-    this.#next = setTimeout(() => this.#keepAsking(), STATUS_EVERY_MS);
-    if (reply.ok) this.status = reply;
+    this.#next = setTimeout(() => this.#poll(), STATUS_EVERY_MS);
+    if (reply.ok) {
+      this.status = reply;
+      this.statusAskedAt = askedAt;
+    }
     this.refusal = reply.ok ? undefined : reply;
     this.#report();
   }

@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: MPL-2.0
 // lock: locks, as docs/clients/coordination.md describes them and `raftbus lock` takes them.
-// Owns: waiting for a lock, and the requests on its key. Must not know: when it is renewed.
+// Owns: the order of a contender's steps. Must not know: their requests, or when a lock is renewed.
 
-import { randomBytes } from "node:crypto";
-import { hostname } from "node:os";
 import { CALL, checked, lockKey } from "./arguments.js";
+import { Contender, COURTESY_TIMEOUT_MS } from "./contender.js";
+import { chosenMode, type Mode } from "./lock_state.js";
 import type { Operations } from "./operations.js";
-import { Claim } from "./renewal.js";
-import { When } from "./txn.js";
+import { Claim, UNDO_TIMEOUT_MS } from "./renewal.js";
+import type { When } from "./txn.js";
 import { failure, is, RaftbusError, type CallOptions, type Data } from "./values.js";
-import { now, sleep, Waiter } from "./waiter.js";
-import { HISTORY_GONE } from "./watch.js";
+import { now, settled } from "./waiter.js";
 
-const RETRY_AFTER_MS = 100;
 const DEFAULT_TTL_MIN_MS = 10_000;
 // A renewal is due after a third of the TTL, so the rest covers two failovers.
 const FAILOVERS_PER_TTL = 3;
-const HOLDER_TIMEOUT_MS = 2000; // by which reading the holder's name may delay LOCK_HELD
-const HOLDER_BYTES_MAX = 200; // in a message
+const ATTEMPTS_BEFORE_QUEUE = 2; // Among brief holders, a contender without a place could lose every race.
 
 /** How a lock is taken. */
 export interface LockOptions {
@@ -31,17 +28,24 @@ export interface LockOptions {
   signal?: AbortSignal;
 }
 
-function newHolder(suffix: Buffer): Buffer {
-  const description = `host=${hostname()} pid=${process.pid} id=${randomBytes(8).toString("hex")}`;
-  return Buffer.concat([Buffer.from(description), suffix]);
+/** With one of these options, the waiters of a lock are served in order. */
+export interface LockMode {
+  /** Makes the lock a semaphore for this many holders. */
+  limit?: number;
+  /** Makes the lock the read lock of a read-write lock, whose writers pass `limit: 1`. */
+  shared?: boolean;
 }
+
+/** The options of every lock, which an election also takes. */
+export const LOCK = ["ttlMs", "waitMs", ...CALL];
 
 /** A lock that is held and renewed. */
 export class Lock {
   #client: Operations;
   #key: Data;
-  #suffix: Buffer; // follows the unique part of the key's value
-  #holder: Buffer;
+  #mode: Mode;
+  #newContender: () => Contender;
+  #contender: Contender;
   #claim: Claim;
   #timeline?: number; // the number of the timeline in which the lock was taken
   /** The fencing token: a later holder has a greater one. */
@@ -49,24 +53,28 @@ export class Lock {
   /** Aborted when the lock may be another's, which includes every restore or recovery of the cluster. */
   readonly signal: AbortSignal;
 
-  /** @internal */
-  constructor(client: Operations, name: Data, options?: LockOptions, suffix = Buffer.alloc(0)) {
-    const { ttlMs, timeoutMs, waitMs = timeoutMs ?? Infinity, signal } =
-      checked("lock", options, ["ttlMs", "waitMs", ...CALL]);
+  /** @internal `suffix` follows the unique part of the holder's value. */
+  constructor(client: Operations, name: Data, options?: LockOptions & LockMode, suffix = Buffer.alloc(0)) {
+    const { ttlMs, timeoutMs, waitMs = timeoutMs ?? Infinity, signal, limit, shared } =
+      checked("lock", options, [...LOCK, "limit", "shared"]);
+    if (ttlMs !== undefined && !(ttlMs > 0 && ttlMs < Infinity)) {
+      throw new RangeError(`ttlMs must be a finite time above 0, not ${ttlMs}: omit it for the default`);
+    }
     const key = this.#key = lockKey(name);
     this.#client = client;
-    this.#suffix = suffix;
-    this.#holder = newHolder(suffix);
+    this.#mode = chosenMode(limit, shared);
+    this.#newContender = () => new Contender(client, key, this.#mode, suffix, timeoutMs);
+    this.#contender = this.#newContender();
     this.#claim = new Claim(ttlMs ?? DEFAULT_TTL_MIN_MS, {
       name: () => `${key}`,
       signal,
       take: async (signal) => {
         const deadline = now() + waitMs;
         this.#claim.ttlMs = ttlMs ?? await this.#defaultTtlMs({ timeoutMs, signal });
-        await this.#take(deadline, { timeoutMs, signal });
+        await this.#take(deadline, signal);
       },
-      renew: (signal) => client.renewKey(key, this.#holder, this.#claim.ttlMs, signal),
-      giveBack: () => client.delete(key, { ifValue: this.#holder }),
+      renew: (signal) => this.#contender.renew(this.#claim.ttlMs, signal),
+      giveBack: () => this.#contender.release(),
       isVoid: () => this.#timeline !== client.nodes.timeline.number,
       gone: "CONDITION_FAILED",
       lost: "LOCK_LOST",
@@ -81,7 +89,7 @@ export class Lock {
 
   /** The condition for a transaction that the lock is still held. */
   get guard(): When {
-    return When.value(this.#key, this.#holder);
+    return this.#contender.guard;
   }
 
   /** Takes the lock, and renews it until release(). Throws LOCK_HELD after `waitMs`. */
@@ -115,58 +123,59 @@ export class Lock {
     return Math.max(DEFAULT_TTL_MIN_MS, Math.ceil(FAILOVERS_PER_TTL * nodes.failoverWaitMs()));
   }
 
-  async #take(deadline: number, { timeoutMs, signal }: CallOptions): Promise<void> {
-    const client = this.#client, key = this.#key, holder = this.#holder;
+  async #take(deadline: number, signal: AbortSignal): Promise<void> {
+    const contender = this.#contender;
+    const admitted = await this.#contend(contender, deadline, signal).catch(async (error) => {
+      await this.#withdraw(contender, signal.aborted ? UNDO_TIMEOUT_MS : COURTESY_TIMEOUT_MS);
+      throw error;
+    });
+    if (!admitted) {
+      await this.#withdraw(contender, COURTESY_TIMEOUT_MS);
+      throw new RaftbusError(failure("LOCK_HELD", `${this.#key} ${await contender.describeObstacle(signal)}`));
+    }
+    this.token = contender.token;
+  }
+
+  /** Returns false if the deadline passes before the admission. */
+  async #contend(contender: Contender, deadline: number, signal: AbortSignal): Promise<boolean> {
     const { ttlMs } = this.#claim;
-    const undo = () => client.delete(key, { ifValue: holder });
-    while (!this.token) {
-      try {
-        const token = await this.#claim.attempt(
-          () => client.set(key, holder, { ifAbsent: true, ttlMs, timeoutMs }), undo, signal);
-        this.#timeline = client.nodes.timeline.number;
-        if (this.#claim.renewalIsDue) await this.#renewAtOnce(undo, signal);
-        this.token = token;
-      } catch (error) {
-        if (!is(error, "CONDITION_FAILED")) {
-          this.#holder = newHolder(this.#suffix); // a late undo must not delete the key of the next acquire()
-          throw error;
-        }
-        if (now() >= deadline) {
-          throw new RaftbusError(failure("LOCK_HELD", await this.#describeHolder(signal)));
-        }
-        await this.#untilFree(error.reply.revision, deadline, signal);
+    const undo = () => contender.leave().then(() => contender.release());
+    const attempt = <T>(request: () => Promise<T>) => this.#claim.attempt(request, undo, signal);
+    let state = await contender.read(signal);
+    let attempts = 0;
+    while (!contender.token) {
+      const other = state.disagreeingMode(this.#mode);
+      if (other) {
+        throw new RaftbusError(failure("BAD_REQUEST", `${this.#key} is held with ${other}, but this client asks for ` +
+          `${this.#mode.name}: give all its users the same limit`));
+      }
+      const late = now() >= deadline;
+      const keepsLosing = attempts >= ATTEMPTS_BEFORE_QUEUE && !late && contender.mustEnqueue(state);
+      if (state.admits(this.#mode) && !keepsLosing) {
+        attempts++;
+        state = await attempt(() => contender.enter(state, ttlMs));
+      } else if (late) {
+        return false;
+      } else if (contender.mustEnqueue(state)) {
+        state = await attempt(() => contender.enqueue(ttlMs));
+      } else {
+        if (!await contender.wait(state, deadline, signal)) return false;
+        state = await contender.read(signal);
       }
     }
-  }
-
-  /** After a long wait in a queue, little of the TTL is certain. A failure makes the lock void. */
-  async #renewAtOnce(undo: () => unknown, signal?: AbortSignal): Promise<void> {
-    try {
-      await this.#claim.attempt(() => this.#client.renewKey(this.#key, this.#holder, this.#claim.ttlMs), undo, signal);
-    } catch (error) {
-      if (is(error, "ABORTED")) throw error;
-      this.#timeline = undefined;
+    this.#timeline = this.#client.nodes.timeline.number;
+    // After a slow admission, little of the TTL is certain. A failure makes the lock void.
+    if (this.#claim.renewalIsDue) {
+      await attempt(() => contender.renew(ttlMs)).catch((error) => {
+        this.#timeline = undefined;
+        if (is(error, "ABORTED")) throw error;
+      });
     }
+    return true;
   }
 
-  async #describeHolder(signal?: AbortSignal): Promise<string> {
-    const item = await this.#client.get(this.#key, { timeoutMs: HOLDER_TIMEOUT_MS, signal }).catch(() => null);
-    if (!item) return `${this.#key} had another holder`;
-    return `${this.#key} is held by ${item.value.subarray(0, HOLDER_BYTES_MAX)}`;
-  }
-
-  async #untilFree(after: number, deadline: number, signal?: AbortSignal): Promise<void> {
-    const stop = new AbortController();
-    const limit = new Waiter();
-    void limit.wait(deadline - now(), signal).then(() => stop.abort());
-    try {
-      const changes = this.#client.watch(this.#key, { after, signal: stop.signal });
-      for await (const { event } of changes) if (event !== "set") return;
-    } catch (error) {
-      if (!is(error, ...HISTORY_GONE, "ABORTED")) throw error;
-      await sleep(RETRY_AFTER_MS, stop.signal);
-    } finally {
-      limit.wake();
-    }
+  #withdraw(contender: Contender, patienceMs: number): Promise<void> {
+    this.#contender = this.#newContender(); // a late undo must not delete a key of the next acquire()
+    return settled(contender.leave(), patienceMs);
   }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-// native_transport: a connection through libzmq.
+// native_transport: an encrypted connection through libzmq.
 // Owns: its socket. Must not know: the content of a body.
 
 import { Dealer } from "zeromq";
 import type { Key } from "./settings.js";
 import {
-  CONNECT_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS, HEARTBEAT_TIMEOUT_MS, type Transport,
+  CONNECT_TIMEOUT_MS, HANDSHAKE_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS, HEARTBEAT_TIMEOUT_MS, type Transport,
   type TransportEvents,
 } from "./transport.js";
 
@@ -13,12 +13,10 @@ const SOCKET = {
   // A full queue would hold up heartbeats. Windows and exchanges set the limits instead.
   sendHighWaterMark: 0, receiveHighWaterMark: 0, sendTimeout: 0, linger: 0,
   heartbeatInterval: HEARTBEAT_INTERVAL_MS, heartbeatTimeout: HEARTBEAT_TIMEOUT_MS,
-  connectTimeout: CONNECT_TIMEOUT_MS,
+  connectTimeout: CONNECT_TIMEOUT_MS, handshakeInterval: HANDSHAKE_TIMEOUT_MS,
 };
 
-export function connectNative(
-  endpoint: string, key: Key | undefined, events: TransportEvents,
-): Transport {
+export function connectNative(endpoint: string, key: Key, events: TransportEvents): Transport {
   const socket = new Dealer({ ...SOCKET, ...key, ipv6: endpoint.includes("[") });
   socket.events.on("handshake", () => socket.closed || events.up());
   socket.events.on("disconnect", () => socket.closed || events.down());

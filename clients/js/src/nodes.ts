@@ -2,15 +2,20 @@
 // nodes: the links to all members.
 // Owns: which nodes there are, and which one is asked next. Must not know: what is asked.
 
+import type { KeyFile } from "./key_file.js";
+import { KeyRotation } from "./key_rotation.js";
 import { Link } from "./link.js";
-import type { Key } from "./settings.js";
 import { hasId, Timeline } from "./timeline.js";
-import { failure, type Fields, type Member } from "./values.js";
+import { ABORTED, failure, RaftbusError, type Fields, type Member } from "./values.js";
+import { Broadcast } from "./waiter.js";
 
 /** After these failures another node, or a later attempt, may succeed. */
 export const PASSING = new Set(["BUSY", "DAMAGED", "NO_LEADER", "TIMEOUT", "UNREACHABLE"]);
 
+export type ConnectionState = "connected" | "no_leader" | "unreachable";
+
 const CHOICE_WAIT_MS = 200; // for further reports after the first, unless a majority agrees
+const CUT_OFF_REPORTS = 2; // After an election, one report without a leader can be out of date.
 const UNIT_MS: Record<string, number> = { s: 1000, ms: 1, us: 0.001 };
 
 /** MAX of the option election-timeout, such as "5110ms-6s"; 0 if the node does not report it. */
@@ -27,15 +32,18 @@ function longestElectionMs(status: Fields): number {
  * cluster, as through a tunnel or after a mistake in the list.
  */
 export class Nodes {
-  readonly timeline: Timeline;
+  readonly timeline = new Timeline();
   #seeds: string[];
   #links: Link[] = []; // the best one first
+  #loneReports = new WeakMap<Link, number>(); // how many statuses in a row had no leader, while another node had one
   #choiceTimer?: NodeJS.Timeout;
+  #rotation?: KeyRotation;
   #closed = false;
+  #state?: ConnectionState; // undefined until the first attempts to connect have ended
+  #stateChanged = new Broadcast();
 
-  constructor(seeds: string[], private key: Key | undefined, private name: string, private discover: boolean) {
+  constructor(seeds: string[], private keyFile: KeyFile | undefined, private name: string, private discover: boolean) {
     this.#seeds = [...new Set(seeds)];
-    this.timeline = new Timeline(this.#seeds.length);
   }
 
   /**
@@ -43,13 +51,29 @@ export class Nodes {
    * a node that belongs to no cluster yet.
    */
   pick({ at, avoid }: { at?: string; avoid?: Set<Link> } = {}): Link | undefined {
-    if (!this.#links.length && !this.#closed) this.#connectTo(this.#seeds);
+    if (!this.#links.length && !this.#closed) this.#start();
     return this.#linksTo(at).find((link) =>
       !avoid?.has(link) && (this.#works(link) || (at && link.status.cluster && !hasId(link.status))));
   }
 
+  /** Yields the state as soon as it is known, and then each change, until close(). */
+  async *states(signal?: AbortSignal): AsyncGenerator<ConnectionState, void> {
+    this.pick();
+    let reported: ConnectionState | undefined;
+    while (!this.#closed) {
+      if (signal?.aborted) throw new RaftbusError(ABORTED);
+      if (this.#state && this.#state !== reported) yield reported = this.#state;
+      else await this.#stateChanged.wait(Infinity, signal);
+    }
+  }
+
   putLast(link: Link): void {
     this.#links.sort((a, b) => Number(a === link) - Number(b === link));
+  }
+
+  /** Whether the node stays without a leader although another node has one. */
+  isCutOff(link: Link): boolean {
+    return (this.#loneReports.get(link) ?? 0) >= CUT_OFF_REPORTS;
   }
 
   /**
@@ -74,20 +98,47 @@ export class Nodes {
     return 2 * (lost.length + down.length + 1) < voters.length;
   }
 
+  /** Whether a node has refused the credential, and the key file already has another one. */
+  expectsNewKey(refusal: Fields): boolean {
+    return refusal.needs === "valid key" && Boolean(this.#rotation?.check());
+  }
+
   /** The failure that says why `pick` has found nothing. */
   whyNone(at?: string): Fields {
     if (this.#closed) return failure("CLOSED", "the client is closed");
     const links = this.#linksTo(at);
-    const refusal = links.find(({ refusal }) => refusal && !PASSING.has(refusal.error))?.refusal;
-    if (refusal && links.every((link) => link.tried)) return refusal; // as for a revoked key
+    const refusal = links.find((link) => this.#isRefused(link))?.refusal;
+    if (refusal && links.every((link) => link.tried)) return refusal;
     const why = links.map((link) => `${link.endpoint} (${this.#troubleOf(link)})`);
     return failure("UNREACHABLE", `cannot reach ${why.join(", ") || at}`);
   }
 
   close(): void {
     this.#closed = true;
+    this.#stateChanged.wakeAll();
     clearTimeout(this.#choiceTimer);
+    this.#rotation?.close();
     this.#connectTo([]);
+  }
+
+  #start(): void {
+    this.#connectTo(this.#seeds);
+    this.#rotation = this.keyFile && new KeyRotation(this.keyFile, this.name, {
+      endpoints: () => this.#links.map((link) => link.endpoint),
+      isTrusted: (status) => ["", status.cluster].includes(this.timeline.cluster) ||
+        (this.timeline.isSuccessor(status) && !this.#isServed()),
+      useKey: (key) => this.#links.forEach((link) => link.reconnectWith(key)),
+    });
+  }
+
+  /** As for a revoked key. A node that does not know a key that has worked is a stranger. */
+  #isRefused({ status, refusal }: Link): boolean {
+    if (!refusal || PASSING.has(refusal.error)) return false;
+    return !(this.timeline.cluster && !status.cluster && refusal.reason === "key-unknown");
+  }
+
+  #isServed(): boolean {
+    return this.#links.some((link) => this.#works(link) && link.status.leader);
   }
 
   #linksTo(at?: string): Link[] {
@@ -115,7 +166,8 @@ export class Nodes {
     const listed = this.#seeds.flatMap((seed) => this.#linksTo(seed));
     const reports = listed.map((link) => link.status).filter((status) => status.cluster);
     const previous = this.timeline.cluster;
-    this.timeline.choose(reports, waited || listed.every((link) => link.tried));
+    this.timeline.choose(reports, listed.length, waited || listed.every((link) => link.tried));
+    this.timeline.follow(reports, this.#isServed(), this.failoverWaitMs());
     if (this.timeline.cluster !== previous) {
       for (const link of listed) if (this.#works(link)) this.#onStatus(link);
     } else if (waited) {
@@ -123,11 +175,24 @@ export class Nodes {
     } else if (reports.length && !previous) {
       this.#choiceTimer ??= setTimeout(() => this.#chooseCluster(true), CHOICE_WAIT_MS);
     }
+    this.#noteState();
+  }
+
+  #noteState(): void {
+    const isChoosing = !this.timeline.cluster && this.#links.some((link) => link.status.cluster);
+    const isKnown = this.#state || (this.#links.every((link) => link.tried) && !isChoosing);
+    if (this.#isServed()) this.#state = "connected";
+    else if (isKnown) this.#state = this.#links.some((link) => this.#works(link)) ? "no_leader" : "unreachable";
+    this.#stateChanged.wakeAll();
   }
 
   #onStatus(link: Link): void {
-    const { role, members } = link.status;
+    const { role, members, user } = link.status;
+    if (this.keyFile && user) this.keyFile.user = user;
     this.timeline.note(link.status);
+    this.timeline.noteCommit(link.status, link.statusAskedAt);
+    const isAlone = !link.status.leader && this.#isServed();
+    this.#loneReports.set(link, isAlone ? (this.#loneReports.get(link) ?? 0) + 1 : 0);
     if (role === "leader") this.#links.sort((a, b) => Number(b === link) - Number(a === link));
     if (!this.discover || link !== this.pick()) return;
     const named: string[] = members.map((member: Member) => member.client);
@@ -140,7 +205,8 @@ export class Nodes {
     this.#links = this.#links.filter((link) => endpoints.includes(link.endpoint));
     for (const endpoint of endpoints) {
       if (this.#linksTo(endpoint).length) continue;
-      this.#links.push(new Link(endpoint, this.key, this.name, (link) => this.#onNews(link)));
+      this.#links.push(new Link(endpoint, this.keyFile?.key, this.name,
+        (link) => this.#onNews(link), (link) => this.#works(link)));
     }
   }
 }

@@ -4,24 +4,26 @@
 // Must not know: sockets, retries, locks.
 
 import {
-  CALL, checkConditions, checked, checkedKeys, checkedRange, leaseId, nodeId, toMs, toNumber, toValue,
+  CALL, checkConditions, checkDeletions, checked, checkedKeys, checkedRange, deletedRange, leaseId, nodeId,
+  toMs, toNumber, toValue,
 } from "./arguments.js";
 import { Calls, DEFAULT_TIMEOUT_MS, type Favourite } from "./calls.js";
+import { KeyFile } from "./key_file.js";
 import { Nodes } from "./nodes.js";
 import type {
   AuditOptions, ClientOptions, KeyChange, NodeOptions, QuotaOptions, ReadOptions, ScanOptions,
   SetOptions, VersionOptions, WatchOptions, WriteOptions,
 } from "./options.js";
-import { readEndpoint, readEndpoints, readKey, readName } from "./settings.js";
+import { findKeyFile, readEndpoint, readEndpoints, readName } from "./settings.js";
 import { readTxn, type Txn, type TxnResult } from "./txn.js";
 import {
   readAppended, readCounted, readDeleted, readDeletedKeys, readHistory, readIncremented,
-  readItem, readLeases, readLifetime, readPage, readQuotas, readWritten,
+  readItem, readLeases, readLifetime, readPage, readQuotas, readTaken, readWritten,
 } from "./values.js";
 import type {
-  Appended, CallOptions, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, History,
+  Appended, CallOptions, Counted, Data, Deleted, DeletedKeys, DeletedRange, Expiry, Fields, History,
   Incremented, Item, LeaseInfo, LeaseLike, Lifetime, MachineResult, Member, NodeLike, OpenRange, Page,
-  Quota, Range, Value, Written,
+  Quota, Value, Written,
 } from "./values.js";
 import { Watch } from "./watch.js";
 
@@ -49,7 +51,8 @@ export class Operations {
       ? { ...checked("new Client", second, CLIENT), endpoints: first as string }
       : checked("new Client", first, ["endpoints", ...CLIENT]);
     const given = readEndpoints(endpoints);
-    this.#calls = new Calls(new Nodes(given, readKey(key, given[0]), readName(name), discover));
+    const path = findKeyFile(key, given[0]);
+    this.#calls = new Calls(new Nodes(given, path ? new KeyFile(path) : undefined, readName(name), discover));
     this.#timeoutMs = timeoutMs;
   }
 
@@ -75,6 +78,11 @@ export class Operations {
     return this.#calls.nodes;
   }
 
+  /** @internal */
+  get timeoutMs(): number | undefined {
+    return this.#timeoutMs;
+  }
+
   /** @internal Extends the life of an unchanged key. The request passes waiting writes, here and in the node. */
   async renewKey(key: Data, value: Data, ttlMs: number, signal?: AbortSignal): Promise<number> {
     const request = { op: "SET", key, value, if_value: value, ttl_ms: ttlMs };
@@ -84,7 +92,9 @@ export class Operations {
   // The next three methods take options that have been checked.
   #send(op: string, fields: Fields, options: NodeOptions): Promise<Fields> {
     const { timeoutMs = this.#timeoutMs, at, signal } = options;
-    return this.#calls.call({ op, ...fields }, { timeoutMs, at: at && readEndpoint(at), signal });
+    const request = { op, ...fields };
+    checkDeletions(request);
+    return this.#calls.call(request, { timeoutMs, at: at && readEndpoint(at), signal });
   }
 
   // As #send(), for ops whose option `at` is a revision.
@@ -176,10 +186,10 @@ export class Operations {
     return readDeleted(await this.#write("DELETE", { key }, checked("delete", options, DELETE)));
   }
 
-  /** As delete(), and tells what the key held. Its result is an object: test `previous`. */
-  async take(key: Data, options?: WriteOptions): Promise<Written> {
+  /** As delete(), and tells what the key held; null if the key was absent. */
+  async take(key: Data, options?: WriteOptions): Promise<Written | null> {
     const given = checked("take", options, DELETE);
-    return readWritten(key, await this.#write("DELETE", { key, prev: true }, given));
+    return readTaken(key, await this.#write("DELETE", { key, prev: true }, given));
   }
 
   /** Commits an entry that changes nothing, and returns its revision. */
@@ -201,9 +211,9 @@ export class Operations {
 
   // ---- ranges
 
-  /** Deletes all keys of a range, at one revision. */
-  async deleteRange(range: Range, options?: CallOptions): Promise<DeletedKeys> {
-    const fields = checkedRange("deleteRange", range, "limit");
+  /** Deletes all keys of a range, at one revision. Deleting every key needs `{ all: true }`. */
+  async deleteRange(range: DeletedRange, options?: CallOptions): Promise<DeletedKeys> {
+    const fields = deletedRange("deleteRange", range, "limit");
     return readDeletedKeys(await this.#plain("deleteRange", "DELETE", fields, options));
   }
 

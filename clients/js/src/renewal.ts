@@ -7,7 +7,7 @@ import { ABORTED, failure, is, RaftbusError } from "./values.js";
 import { now, settled, Waiter } from "./waiter.js";
 
 const CLOCK_CHECK_INTERVAL_MS = 250; // timers stop during a suspend
-const UNDO_TIMEOUT_MS = 250; // by which giving a claim back may delay an abort
+export const UNDO_TIMEOUT_MS = 250; // by which giving a claim back may delay an abort
 const UPTIME_ERROR_MS = process.platform === "linux" ? 0 : 1000; // elsewhere it may count seconds
 
 /** Returns a function that counts milliseconds from now, including those of a suspend. */
@@ -80,9 +80,7 @@ export class Claim {
    * Sends the request that takes the claim. If the caller cannot learn of a success, `undo` is
    * called with the request's result, or without one if the outcome is unknown.
    */
-  async attempt(
-    request: () => Promise<number>, undo: (result?: number) => unknown, signal?: AbortSignal,
-  ): Promise<number> {
+  async attempt<T>(request: () => Promise<T>, undo: (result?: T) => unknown, signal?: AbortSignal): Promise<T> {
     if (signal?.aborted) throw new RaftbusError(ABORTED);
     const age = stopwatch(), attempt = request();
     if (signal) await settled(attempt, Infinity, signal);

@@ -46,12 +46,15 @@ export function readEndpoint(given: string): string {
   return endpoint;
 }
 
-/** The key in the file that is named, or in the user's file for that endpoint or for all. */
-export function readKey(path: string | undefined, endpoint: string): Key | undefined {
+/** The file that is named, or the user's file for that endpoint or for all. */
+export function findKeyFile(path: string | undefined, endpoint: string): string | undefined {
   const config = join(process.env.XDG_CONFIG_HOME || join(homedir(), ".config"), "raftbus");
   const usual = [join(config, "keys", endpoint.replace("tcp://", "")), join(config, "key")];
   path ||= process.env.RAFTBUS_KEY || usual.find(existsSync);
-  if (!path || path === "none") return undefined;
+  return path === "none" ? undefined : path;
+}
+
+export function readKey(path: string): Key {
   const content = readHead(path, KEY_FILE_BYTES_MAX + 1);
   try {
     const lines = textLines(content);

@@ -3,6 +3,7 @@
 // Owns: this interface. Must not know: its implementations.
 
 export const CONNECT_TIMEOUT_MS = 2000;
+export const HANDSHAKE_TIMEOUT_MS = 5000;
 export const HEARTBEAT_INTERVAL_MS = 500;
 export const HEARTBEAT_TIMEOUT_MS = 2000;
 
@@ -12,7 +13,7 @@ export interface TransportEvents {
   up(): void;
   /** A reply has arrived. An exception is reported through `down`. */
   body(body: Buffer): void;
-  /** The connection has ended. Without a reason, the other side has closed it. */
+  /** The connection has ended. Without a reason, the other side has closed it, or the handshake has failed. */
   down(reason?: string): void;
   /** No TCP connection was made. Without this handler, a transport retries or reports `down`. */
   unreachable?(reason: string): void;

@@ -2,13 +2,13 @@
 // txn: `new Txn(When.value("a", "1")).andThen(Op.set("a", "2")).otherwise(Op.get("a"))`.
 // Owns: the form of transactions in requests and replies. Must not know: how they are sent.
 
-import { checked, checkedKeys, checkedRange, leaseId, toNumber, toValue } from "./arguments.js";
+import { checked, checkedKeys, checkedRange, deletedRange, leaseId, toNumber, toValue } from "./arguments.js";
 import {
   readAppended, readCounted, readDeleted, readDeletedKeys, readIncremented, readItem,
-  readLifetime, readPage, readWritten,
+  readLifetime, readPage, readTaken, readWritten,
 } from "./values.js";
 import type {
-  Appended, Counted, Data, Deleted, DeletedKeys, Expiry, Fields, Incremented, Item, LeaseLike,
+  Appended, Counted, Data, Deleted, DeletedKeys, DeletedRange, Expiry, Fields, Incremented, Item, LeaseLike,
   Lifetime, Page, Range, SetExpiry, Value, Written,
 } from "./values.js";
 
@@ -73,11 +73,11 @@ export const Op = {
     plain({ op: "APPEND", key, value }, rest),
   /** Deletes a key. Its result is a Deleted. */
   delete: (key: Data, ...rest: unknown[]): Op => plain({ op: "DELETE", key }, rest),
-  /** As delete. Its result is a Written, with what the key held. */
+  /** As delete. Its result is a Written, with what the key held, or null if the key was absent. */
   take: (key: Data, ...rest: unknown[]): Op => plain({ op: "DELETE", key, prev: true }, rest),
   /** Deletes all keys of a range. Its result is a DeletedKeys. */
-  deleteRange: (range: Range, ...rest: unknown[]): Op =>
-    plain({ op: "DELETE", ...checkedRange("Op.deleteRange", range) }, rest),
+  deleteRange: (range: DeletedRange, ...rest: unknown[]): Op =>
+    plain({ op: "DELETE", ...deletedRange("Op.deleteRange", range) }, rest),
   /** Reads a key. Its result is an Item, or null. */
   get: (key: Data, ...rest: unknown[]): Op => plain({ op: "GET", key }, rest),
   /** Reads the remaining time and the lease of a key. Its result is a Lifetime, or null. */
@@ -145,6 +145,7 @@ export function readTxn({ fields }: { fields: Fields }, reply: Fields): TxnResul
   const ops: Op[] = succeeded ? fields.then : fields.else;
   const read = (result: Fields, place: number): OpResult => {
     const { op, key, prev, sequence, with_ttl: withTtl } = ops[place];
+    if (prev && op === "DELETE") return readTaken(key, result);
     if (prev || sequence) return readWritten(key, result);
     switch (op) {
       case "SET": return result.revision;

@@ -20,6 +20,9 @@ export type Fields = Record<string, any>;
 /** The keys with a prefix, which may stand alone, or from `start` to before `end`. */
 export type Range = Data | { prefix: Data } | { start: Data; end: Data };
 
+/** Deleting every key needs `all`, because an empty prefix is refused. */
+export type DeletedRange = Range | { all: true };
+
 /** A read may omit one bound. */
 export type OpenRange = Range | { start: Data } | { end: Data };
 
@@ -101,9 +104,14 @@ export class RaftbusError extends Error {
   readonly code: string;
   /** Whether it may have changed something all the same. */
   readonly executed: "no" | "unknown";
+  readonly reply: Fields;
 
-  constructor(readonly reply: Fields) {
+  /** A mock can throw `new RaftbusError("NO_LEADER")`. Only the code TIMEOUT then has an unknown outcome. */
+  constructor(replyOrCode: Fields | string) {
+    const reply = typeof replyOrCode !== "string" ? replyOrCode
+      : failure(replyOrCode, "a test has thrown this error", replyOrCode === "TIMEOUT" ? "unknown" : "no");
     super(`${reply.error}: ${reply.message} (executed: ${reply.executed})`);
+    this.reply = reply;
     this.code = reply.error;
     this.executed = reply.executed;
   }
@@ -114,9 +122,14 @@ export function is(error: unknown, ...codes: string[]): error is RaftbusError {
   return error instanceof RaftbusError && codes.includes(error.code);
 }
 
+/** Escapes the characters with which another client's text could forge a line or command a terminal. */
+export function printable(text: string): string {
+  return text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, (one) => `\\u{${one.codePointAt(0)!.toString(16)}}`);
+}
+
 /** A failure that the client has found, in the form of a node's. */
 export function failure(error: string, message: string, executed = "no"): Fields {
-  return { ok: false, error, message, executed };
+  return { ok: false, error, message: printable(message), executed };
 }
 
 export const ABORTED = failure("ABORTED", "the call was aborted");
@@ -172,6 +185,10 @@ function readPrevious(key: Data, { previous }: Fields): Item | null {
 export function readWritten(key: Data, reply: Fields): Written {
   const previous = readPrevious(key, reply);
   return { key: reply.key ?? Buffer.from(key), revision: reply.revision, previous };
+}
+
+export function readTaken(key: Data, reply: Fields): Written | null {
+  return reply.previous ? readWritten(key, reply) : null;
 }
 
 export function readIncremented({ revision, value }: Fields): Incremented {

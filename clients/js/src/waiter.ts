@@ -27,6 +27,23 @@ export class Waiter {
   }
 }
 
+/** For any number of waits at a time. */
+export class Broadcast {
+  #waiters = new Set<Waiter>();
+
+  /** Resolves at `wakeAll`, after `ms`, or when the signal is aborted. */
+  async wait(ms: number, signal?: AbortSignal): Promise<void> {
+    const waiter = new Waiter();
+    this.#waiters.add(waiter);
+    await waiter.wait(ms, signal);
+    this.#waiters.delete(waiter);
+  }
+
+  wakeAll(): void {
+    for (const waiter of this.#waiters) waiter.wake();
+  }
+}
+
 export const sleep = (ms: number, signal?: AbortSignal) => new Waiter().wait(ms, signal);
 
 /** Waits for `ms` at most, or until the promise settles or the signal is aborted. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
-// zmtp_transport: a DEALER connection in JavaScript alone (ZMTP 3.1, ZeroMQ RFC 37), for worker
-// threads. The zeromq addon aborts the whole process when a worker ends while it uses a socket.
+// zmtp_transport: a DEALER connection in JavaScript alone (ZMTP 3.1, ZeroMQ RFC 37), for connections
+// without a key, and for worker threads. The zeromq addon aborts the whole process when a worker ends
+// while it uses a socket.
 // Owns: the stream, its frames and heartbeats. Must not know: cryptography, the content of a body.
 
 import { connect, type Socket } from "node:net";
@@ -19,6 +20,8 @@ const LONG = 2; // the flag of a frame whose size has 8 bytes
 const FRAME_BYTES_MAX = 1 << 30;
 const HANDSHAKE_BYTES_MAX = 4096; // of one frame, while the peer is not yet authenticated
 const PING_CONTEXT_BYTES_MAX = 16;
+const BODIES_PER_TURN = 256; // after these and the rest of their chunk, timers and other sockets are served
+const NO_SERVER = ["ECONNREFUSED", "ENOENT"];
 const EMPTY = Buffer.alloc(0);
 const PING = { flags: COMMAND, data: command("PING", Buffer.alloc(2)) };
 
@@ -32,6 +35,7 @@ export class ZmtpTransport implements Transport {
   #needed = GREETING_BYTES;
   #chunks: Buffer[] = [];
   #buffered = 0; // the bytes in #chunks
+  #bodies = 0; // since the last pause
   #connected = false;
   #up = false;
   // Counted in timer ticks, so that a blocked event loop is not mistaken for a silent node.
@@ -46,8 +50,8 @@ export class ZmtpTransport implements Transport {
       : { path: endpoint.replace("ipc://", "").replace(/^@/, "\0") });
     this.#socket.on("connect", () => (this.#connected = true));
     this.#socket.on("data", (chunk: Buffer) => this.#onData(chunk));
-    this.#socket.on("error", (error: NodeJS.ErrnoException) =>
-      this.#fail(error.syscall === "read" || error.syscall === "write" ? undefined : error.message));
+    this.#socket.on("error", ({ code = "", message }: NodeJS.ErrnoException) =>
+      this.#fail(this.#connected || NO_SERVER.includes(code) ? undefined : message));
     this.#socket.on("end", () => this.#fail());
     const greeting = Buffer.alloc(GREETING_BYTES);
     greeting.set([0xff, 0, 0, 0, 0, 0, 0, 0, 1, 0x7f, 3, 1]);
@@ -70,14 +74,15 @@ export class ZmtpTransport implements Transport {
 
   #fail(reason?: string): void {
     this.close();
-    if (!this.#connected && this.events.unreachable) this.events.unreachable(reason ?? "no connection");
-    else this.events.down(reason);
+    if (this.#connected) this.events.down(this.#up ? reason : undefined);
+    else (this.events.unreachable ?? this.events.down)(reason ?? "no connection");
   }
 
   #onHeartbeat(): void {
+    if (this.#up && this.#socket.writableLength) return; // a PING would wait behind a long request
     this.#silentMs += HEARTBEAT_INTERVAL_MS;
     if (this.#silentMs > (this.#up ? HEARTBEAT_TIMEOUT_MS : CONNECT_TIMEOUT_MS)) {
-      this.#fail("it does not answer");
+      this.#fail(this.#up ? "it does not answer" : undefined);
     } else if (this.#up) {
       this.#write(this.#security.seal(PING));
     }
@@ -114,14 +119,18 @@ export class ZmtpTransport implements Transport {
     }
     this.#chunks = unread.length ? [unread] : [];
     this.#buffered = unread.length;
+    if (this.#bodies >= BODIES_PER_TURN) {
+      this.#bodies = 0;
+      this.#socket.pause();
+      setImmediate(() => this.#socket.resume());
+    }
   }
 
   *#read(): Reader<never> {
     const greeting = yield GREETING_BYTES;
-    if (greeting[0] !== 0xff || greeting[10] < 3) throw new Error("this is not a raftbus node");
-    const mechanism = greeting.toString("latin1", MECHANISM_OFFSET, MECHANISM_END);
-    if (mechanism.replaceAll("\0", "") !== this.#security.mechanism) {
-      throw new Error("the handshake failed: the key may be missing or wrong");
+    const mechanism = greeting.toString("latin1", MECHANISM_OFFSET, MECHANISM_END).replaceAll("\0", "");
+    if (greeting[0] !== 0xff || greeting[10] < 3 || mechanism !== this.#security.mechanism) {
+      throw new Error("the server has another protocol or mechanism");
     }
     const handshake = this.#security.handshake();
     for (let step = handshake.next(); !step.done;) {
@@ -135,7 +144,11 @@ export class ZmtpTransport implements Transport {
     for (;;) {
       const { flags, data } = this.#security.open(yield* this.#readFrame(FRAME_BYTES_MAX));
       if (!(flags & (COMMAND | MORE))) {
-        this.events.body(Buffer.from(data)); // a copy, or a kept value would retain its whole chunk
+        // A value that the program keeps must retain neither its chunk nor a block of Buffer's pool.
+        const body = Buffer.allocUnsafeSlow(data.length);
+        body.set(data);
+        this.#bodies++;
+        this.events.body(body);
       } else if (flags & COMMAND && isCommand(data, "PING")) {
         const context = data.subarray(PING.data.length).subarray(0, PING_CONTEXT_BYTES_MAX);
         this.#write(this.#security.seal({ flags: COMMAND, data: command("PONG", context) }));

@@ -48,8 +48,19 @@ async function copy() {
   }
 }
 
-await Promise.all(role === "follow" ? [copy(), observe()] : [
-  keepTaking(name, () => client.createLock(name).acquire()),
-  keepTaking("shared", () => client.createLock("shared").acquire(), 2000),
-  keepTaking("boss", () => client.election("boss").campaign(name), 2000),
-]);
+const roles = {
+  follow: () => [copy(), observe()],
+  contend: () => [
+    keepTaking(name, () => client.createLock(name).acquire()),
+    keepTaking("shared", () => client.createLock("shared").acquire(), 2000),
+    keepTaking("boss", () => client.election("boss").campaign(name), 2000),
+  ],
+  queue: () => [
+    keepTaking("pool", () => client.createLock("pool", { limit: 3 }).acquire(), 200),
+    keepTaking("reader", () => client.createLock("table", { shared: true }).acquire(), 200),
+    keepTaking("writer", () => client.createLock("table", { limit: 1 }).acquire(), 200),
+    keepTaking("plain", () => client.createLock("table").acquire(), 200),
+  ],
+};
+
+await Promise.all(roles[role]());

@@ -107,3 +107,17 @@ test("a copy whose client is closed fails", async (client) => {
   await rejects(Array.fromAsync(copy.updates()), { code: "CLOSED" });
   throws(() => copy.snapshot(), { code: "CLOSED" });
 });
+
+test("a key outside the prefix of a copy is refused", async (client) => {
+  using copy = await client.localCopy("config/");
+  for (const items of [copy, copy.snapshot()]) {
+    equal(items.get("config/absent"), null);
+    throws(() => items.get("limit"), /outside the prefix/);
+  }
+});
+
+test("only one worker takes a job", async (client) => {
+  await client.set("job", "");
+  equal((await Promise.all([1, 2, 3].map(() => client.take("job")))).filter(Boolean).length, 1);
+  deepEqual((await client.txn(new Txn().andThen(Op.take("job")))).results, [null]);
+});

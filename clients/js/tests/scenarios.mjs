@@ -2,7 +2,9 @@
 // scenarios: JavaScript's part of tests/system/client_libraries/scenarios.py, which describes the steps.
 
 import { once } from "node:events";
-import { Client, RaftbusError, Txn, When } from "raftbus";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client, Op, RaftbusError, Txn, When } from "raftbus";
 
 using client = new Client({ timeoutMs: 60_000 });
 
@@ -11,8 +13,9 @@ const printState = (lock) => print(lock.held ? "held" : "lost");
 const acquire = (name, options) => client.createLock(name, options).acquire();
 
 async function pause() {
-  await once(process.stdin.resume(), "data");
+  const [line] = await once(process.stdin.resume(), "data");
   process.stdin.pause();
+  return `${line}`.trim();
 }
 
 async function loss(lock) {
@@ -41,7 +44,76 @@ async function holdDuringPause() {
   printState(lock);
 }
 
+async function untilTrue(call) {
+  while (!await Promise.try(call).catch((error) => error instanceof RaftbusError ? false : Promise.reject(error))) {
+    await sleep(100);
+  }
+}
+
 const scenarios = {
+  async application() {
+    const key = "shop/js";
+    let lock = await acquire(key, { ttlMs: 600_000 });
+    let changes = client.watch(key);
+    await changes.begun();
+    using copy = await client.localCopy("shop/");
+    print("ready");
+    for await (const value of createInterface(process.stdin)) {
+      for (let seen = false; !seen;) {
+        await untilTrue(() => client.set(key, value));
+        try {
+          while (!seen) seen = `${(await changes.next()).value.value}` === value;
+        } catch (error) {
+          print(error.code);
+          changes = client.watch(key);
+        }
+      }
+      await untilTrue(() => `${copy.get(key)}` === value);
+      if (!lock.held) {
+        print("lost");
+        await lock.release().catch(() => {});
+        lock = await acquire(key, { ttlMs: 600_000 });
+      }
+      print("works");
+    }
+  },
+
+  async contender() {
+    const [mode, ttlMs, waitMs] = (await pause()).split(" ");
+    const options = { limit: mode.split("=")[1], shared: mode === "shared", ttlMs };
+    const lock = await acquire("job", waitMs === "-1" ? options : { ...options, waitMs })
+      .catch((error) => print(`${error.code} ${error.reply.message}`));
+    if (!lock) return;
+    print(`held ${lock.token}`);
+    if (await pause() === "loss") await loss(lock);
+    await printOutcome(() => lock.release());
+  },
+
+  async crowd() {
+    async function hold() {
+      print("held");
+      await pause();
+    }
+    const length = Number(await pause());
+    await Promise.all(Array.from({ length }, () => client.lock("job", hold, { limit: 1, ttlMs: 600_000 })));
+  },
+
+  async registration() {
+    const registration = await client.register("web/a", "up", { ttlMs: 600_000 });
+    print("ready");
+    await pause();
+    await registration.close();
+    print("closed");
+  },
+
+  async empty_prefix_deletes_nothing() {
+    await printOutcome(() => client.deleteRange(""));
+    const nested = new Txn(When.present("absent")).otherwise(Op.deleteRange({ prefix: Buffer.alloc(0) }));
+    await printOutcome(() => client.txn(new Txn().andThen(Op.txn(nested))));
+    await pause();
+    await printOutcome(() => client.deleteRange({ all: true }));
+  },
+
   async lock_outlasts_own_writes() {
     const lock = await acquire("job", { ttlMs: 4000 });
     await Promise.all(Array.from({ length: 1500 }, (_, n) => client.set(`row/${n}`, "~".repeat(10_000))));
@@ -122,7 +194,7 @@ const scenarios = {
     print((await client.get("k")).value);
   },
 
-  async client_follows_majority() {
+  async client_follows_successor() {
     const lock = await acquire("job", { ttlMs: 600_000 });
     const changes = client.watch("k");
     await client.noop(); // A write waits until the watch has begun.

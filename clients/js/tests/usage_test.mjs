@@ -284,24 +284,64 @@ test("a worker names a missing key", async () => {
   match(`${await once(worker, "message")}`, /^UNREACHABLE.*the key may be missing or wrong/);
 });
 
-test("a worker's transport bounds the size and duration of a handshake", async (_, t) => {
+test("a long watch without a key needs no addon, and lets the event loop turn", async (client, t) => {
+  const EVENTS = 10_000;
+  const after = await client.noop();
+  for (let first = 0; first < EVENTS; first += 500) {
+    const steps = Array.from({ length: 500 }, (_, offset) => Op.set(`long/${offset}`, `${first + offset}`.padEnd(100)));
+    await client.txn(new Txn().andThen(...steps));
+  }
+  const send = t.mock.method(ZmtpTransport.prototype, "send");
+  await using plain = new Client({ endpoints: process.env.PLAIN_ENDPOINT, key: "none", discover: false });
+  await using changes = plain.watch({ prefix: "long/" }, { after });
+  let inThisTurn = 0; // the events since the event loop last turned
+  for (let number = 0; number < EVENTS; number++) {
+    const { value } = (await changes.next()).value;
+    equal(Number(`${value}`), number);
+    ok(value.buffer.byteLength < 1000, "a value retains no other replies");
+    if (!inThisTurn++) setImmediate(() => inThisTurn = 0);
+    ok(inThisTurn < 2000);
+  }
+  ok(send.mock.callCount() > 0);
+});
+
+test("a client without a key explains why it cannot connect", async (_, t) => {
+  async function expectReason(endpoints, reason) {
+    await using client = new Client({ endpoints, key: "none", timeoutMs: 50 });
+    while (!reason.test(await client.noop().catch((error) => error.message))) t.signal.throwIfAborted();
+  }
+  async function serving(greet) {
+    const server = createServer((socket) => greet(socket.on("error", () => {}).resume())).listen(0, "127.0.0.1");
+    t.after(() => server.close());
+    await once(server, "listening");
+    return `127.0.0.1:${server.address().port}`;
+  }
+  await Promise.all([
+    expectReason(`ipc://${process.cwd()}/nowhere`, /\(no connection\)/),
+    expectReason(await serving((socket) => socket.end("HTTP/1.1 400".padEnd(100))), /\(the address is not a node's/),
+    expectReason(await serving(() => {}), /no ZeroMQ handshake/),
+  ]);
+});
+
+test("the transport in JavaScript bounds the size and duration of a handshake", async (_, t) => {
   const greeting = Buffer.alloc(64);
   greeting.write("\xff\0\0\0\0\0\0\0\0\x7f\x03\x01NULL", "latin1");
-  // The server announces a command of this size, and then sends it very slowly.
-  for (const [size, reason] of [[1 << 29, /not a raftbus node/], [4000, /does not answer/]]) {
+  // The server announces a command of this size, sends its beginning at once, and the rest very slowly.
+  for (const [size, beginning, outcome] of [[4000, 4000, "up"], [5000, 5000, "down"], [4000, 6, "down"]]) {
     const head = Buffer.of(6, 0, 0, 0, 0, 0, 0, 0, 0);
     head.writeUInt32BE(size, 5);
     const server = createServer((socket) => {
       const trickle = setInterval(() => socket.write("x"), 100);
       socket.on("error", () => {}).on("close", () => clearInterval(trickle)).resume();
-      socket.write(Buffer.concat([greeting, head]));
-    }).listen(`${process.cwd()}/slow-${size}`);
+      socket.write(Buffer.concat([greeting, head, Buffer.from("\x05READY".padEnd(beginning))]));
+    }).listen(`${process.cwd()}/slow-${size}-${beginning}`);
     t.after(() => server.close());
     await once(server, "listening");
-    match(await new Promise((down) => {
-      const transport = new ZmtpTransport(`ipc://${server.address()}`, undefined, { down });
+    equal(await new Promise((resolve) => {
+      const events = { up: () => resolve("up"), down: () => resolve("down") };
+      const transport = new ZmtpTransport(`ipc://${server.address()}`, undefined, events);
       t.after(() => transport.close());
-    }), reason);
+    }), outcome);
   }
 });
 

@@ -26,6 +26,7 @@ class Omitted(enum.Enum):
 
 
 OMITTED = Omitted.OMITTED
+QUEUE_SEPARATOR = b"\0queue/"  # between the key of a lock and the rest of a key in its queue
 
 Value = Data | int  # an integer is stored in decimal digits, as increment() stores it
 Duration = float | timedelta  # a number counts seconds
@@ -58,6 +59,25 @@ def check_conditions(fields: Fields) -> None:
         if name in fields and fields[name] is None:
             raise TypeError(f"{name} is None, so the write would have no condition: pass a value, or "
                             "if_revision=0 for a key that must be absent")
+
+
+def deleted_range(prefix: Data | None, start: Data | None, end: Data | None, every_key: bool) -> Fields:
+    """The fields that select the keys of a deletion."""
+    if every_key is False:
+        return {"prefix": prefix, "start": start, "end": end}
+    if every_key is not True or (prefix, start, end) != (None, None, None):
+        raise TypeError("all must be True or False, and excludes prefix, start and end")
+    return {"start": b"", "no_end": True}
+
+
+def check_deletions(request: Fields) -> None:
+    """Refuses an empty prefix, which an unset variable usually causes, also in the steps of a transaction."""
+    if request.get("op") == "DELETE" and request.get("prefix") in ("", b""):
+        raise ValueError("an empty prefix would delete every key: to do that, use delete_range(all=True)")
+    for steps in request.get("then"), request.get("else"):
+        for step in steps if isinstance(steps, (list, tuple)) else ():
+            if isinstance(step, dict):
+                check_deletions(step)
 
 
 def to_seconds(name: str, duration: Duration) -> float:
@@ -93,8 +113,11 @@ def node_id(node: NodeLike) -> int:
 def lock_key(name: object) -> bytes:
     """The key of a lock. Names such as numbers, paths and UUIDs are used in their text form."""
     if isinstance(name, (bytes, bytearray, memoryview)):
-        return b"lock/" + name
-    text = f"{name}"
-    if name is None or text == object.__repr__(name):  # an address differs between processes
+        key = b"lock/" + name
+    elif name is None or f"{name}" == object.__repr__(name):  # an address differs between processes
         raise TypeError(f"the name of a lock must be str or bytes, not {name!r}")
-    return b"lock/" + text.encode()
+    else:
+        key = f"lock/{name}".encode()
+    if QUEUE_SEPARATOR in key:
+        raise ValueError(f"the name of a lock must not contain {QUEUE_SEPARATOR!r}, which begins the keys of a queue")
+    return key

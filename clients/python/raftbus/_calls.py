@@ -142,7 +142,7 @@ class Calls:
     async def _persist(self, call: _Call) -> Fields:
         pause = FIRST_PAUSE
         while not (reply := await self._attempt(call))["ok"]:
-            again = self._may_repeat(call, reply["error"]) and pause < self._time_left(call)
+            again = self._may_repeat(call, reply) and pause < self._time_left(call)
             if again:
                 await asyncio.sleep(pause)
             if not again or monotonic() >= call.deadline:  # a busy loop may wake it late
@@ -150,14 +150,16 @@ class Calls:
             pause = min(2 * pause, LONGEST_PAUSE)
         return reply
 
-    def _may_repeat(self, call: _Call, code: str) -> bool:
+    def _may_repeat(self, call: _Call, refusal: Fields) -> bool:
+        code = refusal["error"]
         if call.final:
             return False
         if code == "SESSION_EXPIRED" and call.in_session:
             if self._session == call.request.pop("session"):
                 self._session = None
             return not call.doubtful  # the next session would not know of the earlier attempt
-        return code in PASSING and (call.request["op"] in REPEATABLE or not call.doubtful)
+        passing = code in PASSING or self._nodes.expects_new_key(refusal)
+        return passing and (call.request["op"] in REPEATABLE or not call.doubtful)
 
     async def _attempt(self, call: _Call) -> Fields:
         if call.watches:

@@ -25,18 +25,14 @@ class Leadership(Lock):
         data = to_value(value)
         if not isinstance(data, (str, bytes)):
             raise TypeError(f"a candidate's value must be str, bytes or int, not {value!r}")
-        self._value = to_bytes(data)
-        if len(self._value) > VALUE_BYTES_MAX:
-            raise ValueError(f"a candidate's value has {len(self._value)} bytes, and the limit is "
+        published = to_bytes(data)
+        if len(published) > VALUE_BYTES_MAX:
+            raise ValueError(f"a candidate's value has {len(published)} bytes, and the limit is "
                              f"{VALUE_BYTES_MAX}: store larger data in another key")
-        super().__init__(client, name, ttl, wait)
+        super().__init__(client, name, ttl, wait, suffix=SEPARATOR + published)
 
     async def __aenter__(self) -> "Leadership":
         return self
-
-    def _choose_holder(self) -> None:
-        super()._choose_holder()
-        self._holder += SEPARATOR + self._value
 
 
 class Election:

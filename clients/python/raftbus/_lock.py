@@ -1,29 +1,27 @@
 # SPDX-License-Identifier: MPL-2.0
 """Locks, as docs/clients/coordination.md describes them and `raftbus lock` takes them.
 
-Owns: waiting for a lock, and the requests on its key. Must not know: when it is renewed.
+Owns: the order of a contender's steps. Must not know: their requests, or when a lock is renewed.
 """
 
 import asyncio
+import math
 import os
-import secrets
-import socket
-from contextlib import aclosing, suppress
 
 from ._arguments import Duration, lock_key, to_seconds
+from ._clock import boot_time
+from ._contender import COURTESY_TIMEOUT, Contender
+from ._lock_state import Mode
 from ._operations import Operations
-from ._renewal import Claim, boot_time
+from ._renewal import UNDO_TIMEOUT, Claim
 from ._timeline import Timeline
 from ._txn import When
 from ._values import Data, Error, failure
-from ._watch import HISTORY_GONE
 
-RETRY_AFTER = 0.1  # seconds
 DEFAULT_TTL_MIN = 10.0  # seconds
 # A renewal is due after a third of the TTL, so the rest covers two failovers.
 FAILOVERS_PER_TTL = 3
-HOLDER_TIMEOUT = 2.0  # seconds by which reading the holder's name may delay LOCK_HELD
-HOLDER_BYTES_MAX = 200  # in a message
+ATTEMPTS_BEFORE_QUEUE = 2  # Among brief holders, a contender without a place could lose every race.
 
 
 class Lock(Claim):
@@ -36,16 +34,19 @@ class Lock(Claim):
     _GONE, _LOST = "CONDITION_FAILED", "LOCK_LOST"
 
     def __init__(self, client: Operations, name: Data, ttl: Duration | None,
-                 wait: Duration | None) -> None:
+                 wait: Duration | None, mode: Mode = Mode(), suffix: bytes = b"") -> None:
+        """`suffix` follows the unique part of the holder's value."""
         super().__init__(client, DEFAULT_TTL_MIN if ttl is None else ttl)
+        if not 0 < self._ttl < math.inf:
+            raise ValueError(f"ttl must be a finite time above 0, not {ttl!r}: omit it for the default")
         self._has_default_ttl = ttl is None
         self._timeline: Timeline | None = None
         self._timeline_number = 0  # at which the lock was taken
         if isinstance(wait, bool):
             wait = None if wait else 0
-        self._key = lock_key(name)
+        self._key, self._mode, self._suffix = lock_key(name), mode, suffix
         self._wait = None if wait is None else to_seconds("wait", wait)
-        self._choose_holder()
+        self._contender = self._new_contender()
         self.token = 0
 
     @property
@@ -56,7 +57,7 @@ class Lock(Claim):
     @property
     def guard(self) -> When:
         """The condition for a transaction that the lock is still held."""
-        return When.value(self._key, self._holder)
+        return self._contender.guard
 
     async def acquire(self) -> "Lock":
         """Takes the lock, and renews it until release(). Raises LOCK_HELD after `wait`."""
@@ -76,70 +77,73 @@ class Lock(Claim):
     def _name(self) -> str:
         return self._key.decode(errors="backslashreplace")
 
-    def _choose_holder(self) -> None:
-        self._holder_pid = os.getpid()
-        self._holder = f"host={socket.gethostname()} pid={os.getpid()} id={secrets.token_hex(8)}".encode()
+    def _new_contender(self) -> Contender:
+        return Contender(self._client, self._key, self._mode, self._suffix)
 
     def _valid(self) -> bool:
         return self._timeline is not None and self._timeline.number == self._timeline_number and super()._valid()
 
     async def _take(self) -> None:
-        if self._holder_pid != os.getpid():  # the children of a fork must not share a holder
-            self._choose_holder()
+        if self._contender.pid != os.getpid():  # the children of a fork must not share a holder
+            self._contender = self._new_contender()
         deadline = None if self._wait is None else asyncio.get_running_loop().time() + self._wait
         nodes = self._client._connect().nodes
         if self._has_default_ttl:
             if not nodes.pick():
                 await self._client.status()  # a node that answers has reported its election timeout
             self._ttl = max(DEFAULT_TTL_MIN, FAILOVERS_PER_TTL * nodes.failover_wait)
-        while (revision := await self._try()) is not None:
-            try:
-                async with asyncio.timeout_at(deadline):
-                    await self._until_free(revision)
-            except TimeoutError:
-                raise Error(failure("LOCK_HELD", await self._describe_holder())) from None
+        contender = self._contender
+        try:
+            admitted = await self._contend(contender, deadline)
+        except BaseException as error:
+            await self._withdraw(contender, COURTESY_TIMEOUT if isinstance(error, Error) else UNDO_TIMEOUT)
+            raise
+        if not admitted:
+            await self._withdraw(contender, COURTESY_TIMEOUT)
+            raise Error(failure("LOCK_HELD", f"{self._name()} {await contender.describe_obstacle()}"))
+        self.token = contender.token
         self._timeline, self._timeline_number = nodes.timeline, nodes.timeline.number
 
-    async def _describe_holder(self) -> str:
-        with suppress(Error):
-            if item := await self._client.get(self._key, timeout=HOLDER_TIMEOUT):
-                return f"{self._name()} is held by {item.value[:HOLDER_BYTES_MAX].decode(errors='backslashreplace')}"
-        return f"{self._name()} had another holder"
-
-    async def _try(self) -> int | None:
-        """None if the lock was taken, or else the revision of the other holder's key."""
-        client, key, holder = self._client, self._key, self._holder
-
+    async def _contend(self, contender: Contender, deadline: float | None) -> bool:
+        """Returns False if the deadline passes before the admission."""
         async def undo(_: object) -> None:
-            await client.delete(key, if_value=holder)
+            await contender.leave()
+            await contender.release()
 
-        try:
-            self.token = await self._attempt(client.set(key, holder, ttl=self._ttl, if_absent=True), undo)
-            if boot_time() >= self._renewal_due():  # after a long wait in a queue, little of the TTL is certain
+        state, attempts = await contender.read(), 0
+        while not contender.token:
+            if other := state.disagreeing_mode(self._mode):
+                raise Error(failure("BAD_REQUEST", f"{self._name()} is held with {other}, but this client asks for "
+                                                   f"{self._mode.name}: give all its users the same limit"))
+            late = deadline is not None and asyncio.get_running_loop().time() >= deadline
+            keeps_losing = attempts >= ATTEMPTS_BEFORE_QUEUE and not late and contender.must_enqueue(state)
+            if state.admits(self._mode) and not keeps_losing:
+                attempts += 1
+                state = await self._attempt(contender.enter(state, self._ttl), undo)
+            elif late:
+                return False
+            elif contender.must_enqueue(state):
+                state = await self._attempt(contender.enqueue(self._ttl), undo)
+            else:
                 try:
-                    await self._attempt(client._renew_key(key, holder, self._ttl), undo)
-                except Error:
-                    self._certain_until = 0.0
-            return None
-        except BaseException as error:
-            if isinstance(error, Error) and error.code == "CONDITION_FAILED":
-                return int(error.reply["revision"])
-            self._choose_holder()  # a late undo must not delete the key of the next acquire()
-            raise
+                    async with asyncio.timeout_at(deadline):
+                        await contender.wait(state)
+                except TimeoutError:
+                    return False
+                state = await contender.read()
+        if boot_time() >= self._renewal_due():  # after a slow admission, little of the TTL is certain
+            try:
+                await self._attempt(contender.renew(self._ttl), undo)
+            except Error:
+                self._certain_until = 0.0
+        return True
 
-    async def _until_free(self, revision: int) -> None:
-        try:
-            async with aclosing(self._client.watch(self._key, after=revision)) as changes:
-                async for change in changes:
-                    if change.event != "set":
-                        return
-        except Error as error:
-            if error.code not in HISTORY_GONE:
-                raise
-            await asyncio.sleep(RETRY_AFTER)
+    async def _withdraw(self, contender: Contender, patience: float) -> None:
+        self._contender = self._new_contender()  # a late undo must not delete a key of the next acquire()
+        await asyncio.wait([self._client._connect().clean_up(contender.leave())], timeout=patience)
 
     async def _renew(self) -> None:
-        await self._client._renew_key(self._key, self._holder, self._ttl)
+        await self._contender.renew(self._ttl)
 
     async def _give_back(self) -> None:
-        await self._client.delete(self._key, if_value=self._holder)
+        await self._contender.release()

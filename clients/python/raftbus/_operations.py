@@ -8,12 +8,14 @@ import weakref
 from collections.abc import AsyncGenerator, Iterable, Sequence
 from typing import Any, Literal, Self
 
-from ._arguments import (OMITTED, Duration, LeaseLike, NodeLike, Omitted, Value, check_conditions,
-                         conditions, lease_id, node_id, to_ms, to_seconds, to_value)
+from ._arguments import (OMITTED, Duration, LeaseLike, NodeLike, Omitted, Value, check_conditions, check_deletions,
+                         conditions, deleted_range, lease_id, node_id, to_ms, to_seconds, to_value)
 from ._calls import DEFAULT_TIMEOUT, Favourite
 from ._connection import Connection
+from ._key_file import KeyFile
 from ._nodes import Nodes
-from ._settings import Endpoints, KeyPath, read_endpoint, read_endpoints, read_key, read_name
+from ._settings import Endpoints, KeyPath, find_key_file, read_endpoint, read_endpoints, read_name
+from ._timeline import Timeline
 from ._txn import Txn, TxnResult, read_txn
 from ._values import (Appended, Consistency, Counted, Data, Deleted, DeletedKeys, Fields, History,
                       Incremented, Item, LeaseInfo, Lifetime,
@@ -33,7 +35,9 @@ class Operations:
     def __init__(self, endpoints: Endpoints = None, *, key: KeyPath = None, timeout: Seconds = None,
                  discover: bool = True, name: str | None = None) -> None:
         self._seeds, self._name = read_endpoints(endpoints), read_name(name)
-        self._key, self._discover = read_key(key, self._seeds[0]), discover
+        path = find_key_file(key, self._seeds[0])
+        self._key_file, self._discover = KeyFile(path) if path else None, discover
+        self._timeline = Timeline()  # it outlasts a connection
         self._timeout = None if timeout is None else to_seconds("timeout", timeout)
         self._connection: Connection | None = None
         self._discard_connection: Any = None  # runs by itself when this client is collected
@@ -57,7 +61,8 @@ class Operations:
         if op == "WATCH":
             raise ValueError("WATCH has many replies: call watch()")
         check_conditions(fields)
-        return await self._connect().calls.call({"op": op, **fields}, self._time_for(timeout),
+        check_deletions(request := {"op": op, **fields})
+        return await self._connect().calls.call(request, self._time_for(timeout),
                                                 read_endpoint(endpoint) if endpoint else None)
 
     async def _read(self, op: str, timeout: Seconds, favourite: Favourite | None = None,
@@ -84,7 +89,7 @@ class Operations:
                                "each loop, or share a SyncClient")
         if self._connection:
             self._discard_connection()
-        self._connection = Connection(Nodes(self._seeds, self._key, self._name, self._discover))
+        self._connection = Connection(Nodes(self._seeds, self._key_file, self._name, self._discover, self._timeline))
         self._discard_connection = weakref.finalize(self, self._connection.discard)
         self._discard_connection.atexit = False
         if self._closed:
@@ -187,10 +192,9 @@ class Operations:
     # ---- ranges: the keys with a prefix, or from `start` to before `end`. A read may omit one bound.
 
     async def delete_range(self, prefix: Data | None = None, *, start: Data | None = None,
-                           end: Data | None = None, timeout: Seconds = None) -> DeletedKeys:
-        """Deletes all keys of a range, at one revision."""
-        return read_deleted_keys(
-            await self.request("DELETE", timeout, prefix=prefix, start=start, end=end))
+                           end: Data | None = None, all: bool = False, timeout: Seconds = None) -> DeletedKeys:
+        """Deletes all keys of a range, at one revision. Deleting every key needs `all=True`."""
+        return read_deleted_keys(await self.request("DELETE", timeout, **deleted_range(prefix, start, end, all)))
 
     async def count(self, prefix: Data | None = None, *, start: Data | None = None,
                     end: Data | None = None, at: int | None = None,

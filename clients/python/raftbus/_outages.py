@@ -1,18 +1,17 @@
 # SPDX-License-Identifier: MPL-2.0
 """Reports outages through `logging`, because calls and watches wait through them silently.
 
-Owns: the logger, and when an outage is reported. Must not know: what an outage is.
+Owns: when an outage is reported. Must not know: what an outage is.
 """
 
 import asyncio
-import logging
 from collections.abc import Callable
 from time import monotonic
 
+from ._log import warn
+
 CHECK_INTERVAL = 1.0  # seconds
 FAILED_CHECKS = 3  # in a row; an ordinary election is shorter
-
-_logger = logging.getLogger("raftbus")
 
 
 class OutageLog:
@@ -39,9 +38,8 @@ class OutageLog:
         if problem := self._problem():
             self._failed_checks += 1
             if self._failed_checks == FAILED_CHECKS:
-                _logger.warning("The raftbus cluster is unavailable, and the client keeps trying: %s", problem)
+                warn(f"The raftbus cluster is unavailable, and the client keeps trying: {problem}")
             return
         if self._failed_checks >= FAILED_CHECKS:
-            _logger.warning("The raftbus cluster is available again after about %.0f s",
-                            monotonic() - self._last_success)
+            warn(f"The raftbus cluster is available again after about {monotonic() - self._last_success:.0f} s")
         self._failed_checks, self._last_success = 0, monotonic()

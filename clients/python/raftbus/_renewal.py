@@ -1,34 +1,26 @@
 # SPDX-License-Identifier: MPL-2.0
 """What locks and leases have in common: a claim with a time to live that is renewed.
 
-Owns: the claim's life cycle, the renewal loop and its clock. Must not know: the requests involved.
+Owns: the claim's life cycle and the renewal loop. Must not know: the requests involved.
 """
 
 import asyncio
 import enum
 import os
-import sys
-import time
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
-from typing import Any, ClassVar
+from typing import Any, ClassVar, TypeVar
 
 from ._arguments import Duration, to_seconds
+from ._clock import boot_time
 from ._operations import Operations
 from ._values import Error, failure
 
+T = TypeVar("T")
+
 CLOCK_CHECK_INTERVAL = 0.25  # seconds; the event loop's timers stop during a suspend
 UNDO_TIMEOUT = 0.25  # seconds by which giving a claim back may delay a cancellation
-
-
-def boot_time() -> float:
-    """Seconds of a clock that continues while the machine is suspended, as the cluster's does."""
-    if sys.platform == "linux":
-        return time.clock_gettime(time.CLOCK_BOOTTIME)
-    if sys.platform == "darwin":
-        return time.clock_gettime(time.CLOCK_MONOTONIC)
-    return time.monotonic()
 
 
 class _State(enum.Enum):
@@ -99,13 +91,14 @@ class Claim(ABC):
             await self._end(report_loss=False)
             raise Error(failure(self._LOST, f"taking {self._name()} took longer than its ttl"))
 
-    async def _attempt(self, request: Coroutine[Any, Any, int],
-                       undo: Callable[[int | None], Awaitable[object]]) -> int:
+    async def _attempt(self, request: Coroutine[Any, Any, T],
+                       undo: Callable[[T | None], Awaitable[object]]) -> T:
         """Sends the request that takes the claim. If the caller cannot learn of a success, `undo`
         is called with the request's result, or with None if the outcome is unknown."""
         sent, attempt = boot_time(), asyncio.create_task(request)
         try:
-            result = await asyncio.shield(attempt)
+            await asyncio.wait([attempt])  # asyncio.shield would log a failure that follows a cancellation
+            result = attempt.result()
         except (asyncio.CancelledError, Error) as error:
             if not isinstance(error, Error) or error.executed == "unknown":
                 undoing = self._client._connect().clean_up(_undo(attempt, undo))
@@ -177,8 +170,8 @@ def _until(moment: float) -> float:
     return min(moment - boot_time(), CLOCK_CHECK_INTERVAL)
 
 
-async def _undo(attempt: asyncio.Task[int],
-                undo: Callable[[int | None], Awaitable[object]]) -> None:
+async def _undo(attempt: asyncio.Task[T],
+                undo: Callable[[T | None], Awaitable[object]]) -> None:
     await asyncio.wait([attempt])
     error = asyncio.CancelledError() if attempt.cancelled() else attempt.exception()
     if not (isinstance(error, Error) and error.executed == "no"):

@@ -94,16 +94,18 @@ def read_endpoint(given: str) -> str:
     return endpoints[0]
 
 
-def read_key(path: KeyPath, endpoint: str) -> Key | None:
-    """The key in the file that is named, or in the user's file for that endpoint or for all."""
+def find_key_file(path: KeyPath, endpoint: str) -> str | None:
+    """The file that is named, or the user's file for that endpoint or for all."""
     path = path or os.environ.get("RAFTBUS_KEY")
     if not path:
         config = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
         usual = f"{config}/raftbus/keys/{endpoint.removeprefix('tcp://')}", f"{config}/raftbus/key"
         path = next((file for file in usual if os.path.exists(file)), "none")
-    if path == "none":
-        return None
-    with open(os.fspath(path), "rb") as file:
+    return None if path == "none" else os.fspath(path)
+
+
+def read_key(path: str) -> Key:
+    with open(path, "rb") as file:
         content = file.read(_KEY_FILE_BYTES_MAX + 1)
     try:
         lines = _text_lines(content)

@@ -5,21 +5,25 @@ Owns: the blocking form of each method of Client. Must not know: the protocol.
 """
 
 import functools
+import inspect
 import os
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from operator import attrgetter
-from typing import Concatenate, ParamSpec, TypeVar
+from types import GenericAlias
+from typing import Any, Concatenate, ParamSpec, TypeVar, get_args
 
-from ._arguments import Duration
+from ._arguments import Duration, Value
 from ._client import Client
 from ._local_copy import LocalCopy
 from ._loop_thread import Runner
+from ._registration import Registration
 from ._settings import Endpoints, KeyPath
 from ._sync_handles import Stream, SyncLease, SyncLock
-from ._sync_patterns import SyncElection, SyncLocalCopy
+from ._sync_patterns import SyncElection, SyncLocalCopy, SyncRegistration
 from ._values import Change, Data, Error, Item, Page
 from ._watch import HISTORY_GONE, Watch
 
+F = TypeVar("F", bound=Callable[..., object])
 P = ParamSpec("P")
 T = TypeVar("T")
 
@@ -33,12 +37,20 @@ def _blocking(method: Callable[Concatenate[Client, P], Awaitable[T]]
     return call
 
 
+def _shown_as_stream(call: F, item: Any = None) -> F:
+    """Corrects the return type in help(). The default `item` is that of the wrapped generator."""
+    signature = inspect.signature(call)
+    stream = GenericAlias(Stream, item or get_args(signature.return_annotation)[0])
+    vars(call)["__signature__"] = signature.replace(return_annotation=stream)
+    return call
+
+
 def _iterating(method: Callable[Concatenate[Client, P], AsyncGenerator[T, None]]
                ) -> Callable[Concatenate["SyncClient", P], Stream[T]]:
     @functools.wraps(method)
     def call(self: "SyncClient", /, *args: P.args, **kwargs: P.kwargs) -> Stream[T]:
         return Stream(self._runner, method(self._client, *args, **kwargs))
-    return call
+    return _shown_as_stream(call)
 
 
 def _scanning(method: Callable[Concatenate[Client, P], AsyncGenerator[Item, None]]
@@ -47,7 +59,7 @@ def _scanning(method: Callable[Concatenate[Client, P], AsyncGenerator[Item, None
     def call(self: "SyncClient", /, *args: P.args, **kwargs: P.kwargs) -> Stream[Item]:
         pages: Callable[..., AsyncGenerator[Page, None]] = self._client.pages  # It has the same parameters.
         return Stream(self._runner, pages(*args, **kwargs), batch_of=attrgetter("items"))
-    return call
+    return _shown_as_stream(call)
 
 
 def _watching(method: Callable[Concatenate[Client, P], Watch]
@@ -67,7 +79,7 @@ def _watching(method: Callable[Concatenate[Client, P], Watch]
 
         watch = self._runner.thread().run(begin)
         return Stream(self._runner, watch, os.getpid(), lambda change: [change, *watch._take_arrived()])
-    return call
+    return _shown_as_stream(call, Change)
 
 
 class SyncClient:
@@ -89,9 +101,10 @@ class SyncClient:
         """Closes all connections. Calls and watches of other threads fail with CLOSED."""
         self._runner.close()
 
-    def lock(self, name: Data, *, ttl: Duration | None = None, wait: Duration | None = None) -> SyncLock:
+    def lock(self, name: Data, *, ttl: Duration | None = None, wait: Duration | None = None,
+             limit: int | None = None, shared: bool = False) -> SyncLock:
         """As Client.lock, for `with` or as a decorator. It is renewed in the background."""
-        return SyncLock(self._runner, lambda: self._client.lock(name, ttl=ttl, wait=wait))
+        return SyncLock(self._runner, lambda: self._client.lock(name, ttl=ttl, wait=wait, limit=limit, shared=shared))
 
     def lease(self, ttl: Duration = 10) -> SyncLease:
         """As Client.lease, for `with` or as a decorator. It is renewed in the background."""
@@ -105,6 +118,12 @@ class SyncClient:
         """As Client.local_copy. The client's thread keeps the copy current."""
         return SyncLocalCopy(self._runner, LocalCopy(self._client, {"prefix": prefix}))
 
+    def register(self, key: Data, value: Value, *, ttl: Duration = 10) -> SyncRegistration:
+        """As Client.register. The client's thread keeps the key alive."""
+        return SyncRegistration(self._runner, Registration(self._client, key, value, ttl))
+
+    connection_state = _blocking(Client.connection_state)
+    connection_states = _iterating(Client.connection_states)
     request = _blocking(Client.request)
     get = _blocking(Client.get)
     ttl = _blocking(Client.ttl)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The elections and local copies of SyncClient.
+"""The elections, registrations and local copies of SyncClient.
 
 Owns: their blocking form. Must not know: the protocol.
 """
@@ -12,6 +12,7 @@ from ._arguments import Duration, Value
 from ._election import Election, Leadership
 from ._local_copy import LocalCopy, Snapshot, Update
 from ._loop_thread import Runner
+from ._registration import Registration
 from ._sync_handles import Stream, SyncLock
 from ._values import Data, Error, Item
 
@@ -45,6 +46,27 @@ class SyncElection:
         return Stream(self._runner, self._election.observe())
 
 
+class SyncRegistration:
+    """A Registration for `with`, which the client's thread keeps alive."""
+
+    def __init__(self, runner: Runner, registration: Registration) -> None:
+        self._runner, self._registration = runner, registration
+        self._pid = os.getpid()
+        runner.thread().run(registration._open, undo=registration._stop)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """As Registration.close. In the child of a fork, it leaves the key to the parent."""
+        if self._pid == os.getpid():
+            with suppress(Error):  # a closed client has ended the registration
+                self._runner.thread().run(self._registration.close)
+
+
 class SyncLocalCopy:
     """A LocalCopy for `with`, which the client's thread keeps current. Any thread may read it."""
 
@@ -64,6 +86,16 @@ class SyncLocalCopy:
         """A revision at which the store had exactly these items."""
         return self._copy.revision
 
+    @property
+    def age(self) -> float:
+        """As LocalCopy.age."""
+        return self._copy.age
+
+    def wait_for(self, revision: int, *, timeout: Duration | None = None) -> None:
+        """As LocalCopy.wait_for."""
+        self._copy._check()
+        self._runner.thread().run(lambda: self._copy.wait_for(revision, timeout=timeout))
+
     def get(self, key: Data) -> Item | None:
         """Reads a key from memory; None if it is absent. Use snapshot() to read several at one revision."""
         return self._copy.get(key)
@@ -72,9 +104,9 @@ class SyncLocalCopy:
         """All items at the current revision. The first call after a change copies them."""
         return self._copy.snapshot()
 
-    def updates(self) -> Stream[Update]:
+    def updates(self, *, timeout: Duration | None = None) -> Stream[Update]:
         """As LocalCopy.updates."""
-        return Stream(self._runner, self._copy.updates(), self._pid)
+        return Stream(self._runner, self._copy.updates(timeout=timeout), self._pid)
 
     def close(self) -> None:
         """Stops following the store, and ends the loops over updates()."""

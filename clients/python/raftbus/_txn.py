@@ -7,7 +7,7 @@ Owns: their form in requests and replies. Must not know: how they are sent.
 from dataclasses import dataclass
 from typing import Literal
 
-from ._arguments import Duration, LeaseLike, Value, lease_id, to_ms, to_value
+from ._arguments import Duration, LeaseLike, Value, deleted_range, lease_id, to_ms, to_value
 from ._values import (Appended, Counted, Data, Deleted, DeletedKeys, Fields, Incremented, Item,
                       Lifetime, Page, Result, Written, read_deleted_keys, read_item,
                       read_lifetime, read_page, read_taken, read_written)
@@ -120,9 +120,9 @@ class Op:
 
     @staticmethod
     def delete_range(prefix: Data | None = None, *, start: Data | None = None,
-                     end: Data | None = None) -> "Op":
-        """Deletes all keys of a range. Its result is a DeletedKeys."""
-        return Op({"op": "DELETE", "prefix": prefix, "start": start, "end": end})
+                     end: Data | None = None, all: bool = False) -> "Op":
+        """Deletes all keys of a range, or every key with `all=True`. Its result is a DeletedKeys."""
+        return Op({"op": "DELETE", **deleted_range(prefix, start, end, all)})
 
     @staticmethod
     def count(prefix: Data | None = None, *, start: Data | None = None,

@@ -14,9 +14,14 @@ Consistency = Literal["linearizable", "lease", "local"]
 
 class Error(Exception):
     """A call has failed. `code` says why, `executed` whether it may have changed something all the
-    same, and `reply` has all fields of the failure."""
+    same, and `reply` has all fields of the failure.
 
-    def __init__(self, reply: Fields) -> None:
+    A mock can raise `Error("NO_LEADER")`. Only the code TIMEOUT then has an unknown outcome.
+    """
+
+    def __init__(self, reply: Fields | str) -> None:
+        if isinstance(reply, str):
+            reply = failure(reply, "a test has raised this error", "unknown" if reply == "TIMEOUT" else "no")
         super().__init__(reply)
         self.reply = reply
         self.code: str = reply["error"]
@@ -221,9 +226,14 @@ class Quota:
     bytes: int
 
 
+def printable(text: str) -> str:
+    """Escapes the characters with which another client's text could forge a line or command a terminal."""
+    return "".join(one if one.isprintable() else one.encode("unicode_escape").decode() for one in text)
+
+
 def failure(code: str, message: str, executed: str = "no") -> Fields:
     """A failure that the client has found, in the form of a node's."""
-    return {"ok": False, "error": code, "message": message, "executed": executed}
+    return {"ok": False, "error": code, "message": printable(message), "executed": executed}
 
 
 def version_fields(with_version: bool) -> Fields:

@@ -12,10 +12,13 @@ from types import TracebackType
 
 from ._connection import Connection
 from ._link import SILENCE, Exchange, Link
+from ._log import warn
 from ._nodes import PASSING
 from ._values import Change, Error, Fields, failure, read_change
 
-RESUME_AFTER = 0.02  # seconds
+RESUME_AFTER, LONGEST_PAUSE = 0.02, 0.5  # seconds
+# The seconds for which a watch that has begun waits for an operator to end a refusal, by its reason.
+REFUSAL_PATIENCE = {"key-suspended": float("inf"), "key-expired": 30.0, "key-rotated": 30.0}
 # With keepalive_ms a node stops sending to a program whose event loop is blocked.
 WATCH = {"op": "WATCH", "timeout_ms": 2000, "progress_ms": 1000, "keepalive_ms": 5000}
 # After these failures of a watch, its keys have to be read again.
@@ -39,7 +42,10 @@ class Watch(AsyncGenerator[Change, None]):
         self._seq = 0  # of the exchange's next reply
         self._compacted: set[Link] = set()  # the others may have longer logs
         self._beginning: asyncio.Task[Error | None] | None = None
-        self._reading = self._closed = False
+        self._reading = self._closed = self._begun = False
+        self._pause = RESUME_AFTER  # before the next request
+        self._refused_since: float | None = None
+        self._on_progress: Callable[[Fields], None] = lambda reply: None  # called during a read
         if asyncio._get_running_loop():
             self._start()
 
@@ -64,6 +70,8 @@ class Watch(AsyncGenerator[Change, None]):
             while reply := await self._next_reply():
                 if "event" in reply:
                     return read_change(reply)
+                if "progress" in reply:
+                    self._on_progress(reply)
         except Error:
             self._closed = True
             raise
@@ -78,6 +86,9 @@ class Watch(AsyncGenerator[Change, None]):
 
     async def aclose(self) -> None:
         """Ends the watch, and the loop of a task that waits for a change."""
+        self._close()
+
+    def _close(self) -> None:
         self._closed = True
         if self._exchange:
             self._exchange.close()
@@ -120,11 +131,18 @@ class Watch(AsyncGenerator[Change, None]):
                 reply = OTHER_TIMELINE
             elif reply["ok"] and reply.get("seq", 0) != self._seq:
                 reply = failure("BUSY", "replies were lost on the way")
+            elif "progress" in reply and self._should_move():
+                reply = failure("BUSY", "the node is cut off from the leader")
             if reply["ok"]:
                 self._advance(reply)
                 return reply
             await self._recover_from(reply)
         return None
+
+    def _should_move(self) -> bool:
+        """A watch that may need history to move stays, because its node may return in time."""
+        needs_history = self._request.get("prev") or self._request.get("with_version")
+        return not needs_history and self._exchange is not None and self._nodes.is_cut_off(self._exchange.link)
 
     def _has_left_its_timeline(self) -> bool:
         """The watch may have begun in a new incarnation before the client has noticed that one."""
@@ -138,6 +156,7 @@ class Watch(AsyncGenerator[Change, None]):
         if self._seq:
             self._compacted.clear()
         self._seq, self._deadline = self._seq + 1, float("inf")
+        self._begun, self._pause, self._refused_since = True, RESUME_AFTER, None
         request, revision = self._request, reply["revision"]
         if "watching" in reply:
             request["incarnation"] = reply["incarnation"]
@@ -158,6 +177,20 @@ class Watch(AsyncGenerator[Change, None]):
                 self._compacted.add(exchange.link)
                 if self._nodes.pick(avoid=self._compacted):
                     return
-        if refusal["error"] not in PASSING or monotonic() >= self._deadline:
+        if not self._outlasts(refusal) or monotonic() >= self._deadline:
             raise Error({**refusal, "executed": "no"})
-        await asyncio.sleep(RESUME_AFTER)
+        await asyncio.sleep(self._pause if exchange else RESUME_AFTER)
+        if exchange:
+            self._pause = min(2 * self._pause, LONGEST_PAUSE)
+
+    def _outlasts(self, refusal: Fields) -> bool:
+        if refusal["error"] in PASSING:
+            return True
+        if not self._begun:
+            return self._nodes.expects_new_key(refusal)
+        if not (patience := REFUSAL_PATIENCE.get(refusal.get("reason", ""))):
+            return False
+        if self._refused_since is None:
+            self._refused_since = monotonic()
+            warn(f"In the raftbus client, a watch is refused, and keeps trying: {refusal['message']}")
+        return monotonic() - self._refused_since < patience

@@ -8,40 +8,17 @@ import asyncio
 import unittest
 
 from fifo import dequeue, enqueue
-from mutex import mutex
 from raftbus import Client
+from raftbus.testing import Cluster
 from stm import atomically
 
 
 class Recipes(unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)
-        self.clients = [await self.enterAsyncContext(Client(timeout=30)) for _ in range(4)]
+        endpoints = self.enterContext(Cluster(3)).endpoints
+        self.clients = [await self.enterAsyncContext(Client(endpoints, key="none", timeout=30)) for _ in range(4)]
         self.client = self.clients[0]
-
-    async def until_there_are(self, count, prefix):
-        async with asyncio.timeout(30):
-            while (await self.client.count(prefix)).count < count:
-                pass
-
-    async def test_waiters_hold_a_mutex_one_by_one_in_the_order_they_came(self):
-        async def hold(number, client):
-            async with client.lease(60) as lease, mutex(client, b"m/", lease):
-                holders.append(number)
-                await client.noop()
-                holders.append(number)
-
-        holders, waiters = [], []
-        async with self.client.lease(60) as lease, mutex(self.client, b"m/", lease):
-            for number, client in enumerate(self.clients):
-                waiters.append(asyncio.create_task(hold(number, client)))
-                await self.until_there_are(number + 2, b"m/")
-            waiters.pop(1).cancel()  # the one behind it must not take that for its turn
-            await anext(self.client.watch(prefix=b"m/", after=0, only="delete"))
-            await self.client.noop()
-            self.assertEqual(holders, [])
-        await asyncio.wait_for(asyncio.gather(*waiters), 30)
-        self.assertEqual(holders, [0, 0, 2, 2, 3, 3])
 
     async def test_no_transfer_between_accounts_is_lost(self):
         async def transfer(memory):

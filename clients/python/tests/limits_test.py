@@ -30,7 +30,7 @@ class LoweredLimits(unittest.TestCase):
             for reverse in False, True:
                 items = self.client.scan(prefix, page_size=1, reverse=reverse)
                 self.assertEqual([item.key for item in items], sorted(found, reverse=reverse))
-        self.client.delete_range("")
+        self.client.delete_range(all=True)
 
 
 class FullWindow(unittest.IsolatedAsyncioTestCase):

@@ -43,6 +43,13 @@ async def contend(client):
                          keep_taking("boss", lambda: client.election("boss").campaign(name), 2))
 
 
+async def queue(client):
+    await asyncio.gather(keep_taking("pool", lambda: client.lock("pool", limit=3).acquire(), 0.2),
+                         keep_taking("reader", lambda: client.lock("table", shared=True).acquire(), 0.2),
+                         keep_taking("writer", lambda: client.lock("table", limit=1).acquire(), 0.2),
+                         keep_taking("plain", lambda: client.lock("table").acquire(), 0.2))
+
+
 async def observe(client):
     async for leader in client.election("boss").observe():
         report("leader", (leader or b"-").decode())
@@ -62,7 +69,8 @@ async def copy(client):
 
 async def main():
     async with Client() as client:
-        await (contend(client) if role == "contend" else asyncio.gather(copy(client), observe(client)))
+        tasks = {"contend": [contend], "queue": [queue], "follow": [copy, observe]}[role]
+        await asyncio.gather(*(task(client) for task in tasks))
 
 
 asyncio.run(main())

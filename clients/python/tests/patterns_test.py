@@ -72,6 +72,12 @@ class LocalCopies(WithClient):
         self.assertEqual([update async for update in quick], [])
         self.assertRaisesRegex(Error, "^CLOSED", copy.get, "a/1")
 
+    async def test_a_key_outside_the_prefix_is_refused(self):
+        async with await self.client.local_copy("config/") as copy:
+            for read in copy.get, copy.snapshot().get, copy.snapshot().__contains__:
+                self.assertFalse(read("config/absent"))
+                self.assertRaisesRegex(ValueError, "outside the prefix", read, "limit")
+
     async def test_a_copy_repairs_itself(self):
         """The blocking calls keep the copy from seeing anything before its history is gone."""
         other = self.enterContext(SyncClient(timeout=30))

@@ -4,12 +4,13 @@
 import asyncio
 import logging
 import sys
+from contextlib import suppress
 
-from raftbus import Client, Error, Txn, When
+from raftbus import Client, Error, Op, Txn, When
 
 
 async def pause():
-    await asyncio.to_thread(sys.stdin.readline)
+    return (await asyncio.to_thread(sys.stdin.readline)).strip()
 
 
 async def print_outcome(call):
@@ -18,7 +19,7 @@ async def print_outcome(call):
         print("ok")
     except Error as error:
         print(error.code)
-    except TypeError:
+    except (TypeError, ValueError):
         print("refused")
 
 
@@ -115,6 +116,14 @@ async def condition_without_value(client):
     await print_outcome(lambda: client.delete("k", if_value=None))
 
 
+async def empty_prefix_deletes_nothing(client):
+    await print_outcome(lambda: client.delete_range(""))
+    nested = Txn(When.present("absent")).otherwise(Op.delete_range(b""))
+    await print_outcome(lambda: client.txn(Txn().then(Op.txn(nested))))
+    await pause()
+    await print_outcome(lambda: client.delete_range(all=True))
+
+
 async def watch_starts_at_its_call(client):
     for n in range(20):
         changes = client.watch(f"k/{n}")
@@ -132,7 +141,7 @@ async def client_stays_with_its_cluster(client):
     print((await client.get("k")).value.decode())
 
 
-async def client_follows_majority(client):
+async def client_follows_successor(client):
     lock = await client.lock("job", ttl=600).acquire()
     changes = client.watch("k")
     await changes.begun()
@@ -168,6 +177,75 @@ async def outage_is_logged(client):
     await client.get("k")
     print("ready")
     await pause()
+
+
+async def contender(client):
+    mode, ttl_ms, wait_ms = (await pause()).split()
+    limit = int(mode.removeprefix("limit=")) if mode.startswith("limit=") else None
+    try:
+        lock = await client.lock("job", limit=limit, shared=mode == "shared", ttl=int(ttl_ms) / 1000,
+                                 wait=None if wait_ms == "-1" else int(wait_ms) / 1000).acquire()
+    except Error as error:
+        print(error.code, error.reply["message"])
+        return
+    print("held", lock.token)
+    if await pause() == "loss":
+        await lock.lost.wait()
+    await print_outcome(lock.release)
+
+
+async def crowd(client):
+    async def hold():
+        async with client.lock("job", limit=1, ttl=600):
+            print("held")
+            await pause()
+
+    await asyncio.gather(*(hold() for _ in range(int(await pause()))))
+
+
+async def registration(client):
+    async with await client.register("web/a", "up", ttl=600):
+        print("ready")
+        await pause()
+    print("closed")
+
+
+async def until_true(call):
+    while True:
+        with suppress(Error):
+            if await call():
+                return
+        await asyncio.sleep(0.1)
+
+
+async def application(client):
+    key = "shop/python"
+    lock = await client.lock(key, ttl=600).acquire()
+    changes = client.watch(key)
+    await changes.begun()
+    copy = await client.local_copy("shop/")
+    print("ready")
+    while value := (await asyncio.to_thread(sys.stdin.readline)).strip().encode():
+        while True:
+            await until_true(lambda: client.set(key, value))
+            try:
+                while (await anext(changes)).value != value:
+                    pass
+                break
+            except Error as error:
+                print(error.code)
+                changes = client.watch(key)
+
+        async def is_copied():
+            return (item := copy.get(key)) and item.value == value
+
+        await until_true(is_copied)
+        if not lock.held:
+            print("lost")
+            with suppress(Error):
+                await lock.release()
+            lock = await client.lock(key, ttl=600).acquire()
+        print("works")
 
 
 async def main():

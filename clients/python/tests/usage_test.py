@@ -22,10 +22,11 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from unittest import mock
 
+import msgpack
 import zmq
 
 import raftbus
-from raftbus import Client, Error, Op, Quota, SyncClient, Txn, When, _calls, _link, _loop_thread, _nodes
+from raftbus import Client, Error, Op, Quota, SyncClient, Txn, When, _calls, _inbox, _link, _loop_thread, _nodes
 
 PACKAGE = pathlib.Path(raftbus.__file__).parent
 
@@ -160,6 +161,58 @@ class Watches(WithClient):
             self.assertEqual([body for body in unsent if b"CANCEL" in body], [])
             self.assertEqual([int(next(changes).value) for _ in range(30)], list(range(30)))
 
+    def test_a_long_watch_needs_one_request(self):
+        async def read_async():
+            async with Client(timeout=30) as client:
+                changes = client.watch(prefix="long/", after=start)
+                return [int((await anext(changes)).value) for _ in numbers]
+
+        def read_sync():
+            with self.client.watch(prefix="long/", after=start) as changes:
+                return [int(next(changes).value) for _ in numbers]
+
+        start, numbers = self.client.noop(), range(45_000)
+        for first in numbers[::500]:
+            self.client.txn(Txn().then(*(Op.set(f"long/{offset}", first + offset) for offset in range(500))))
+        for read in read_sync, lambda: asyncio.run(read_async()):
+            with mock.patch.object(_link, "pack", side_effect=_link.pack) as pack:
+                self.assertTrue(read() == list(numbers))
+            self.assertEqual([call.args[0]["op"] for call in pack.call_args_list].count("WATCH"), 1)
+
+    def test_a_reader_that_never_waits_lets_other_calls_finish(self):
+        async def read_until_a_call_finishes():
+            async with Client(timeout=30) as client:
+                changes = client.watch(prefix="busy/", after=start)
+                await changes.begun()
+                while len(changes._exchange._unread.batch) < 500:
+                    await asyncio.sleep(0)
+                call = asyncio.create_task(client.get("busy/0"))
+                for _ in range(400):
+                    await anext(changes)
+                    if call.done():
+                        return True
+                    self.client.get("busy/0")  # This work blocks the event loop.
+                return False
+
+        start = self.client.noop()
+        self.client.txn(Txn().then(*(Op.set(f"busy/{number}", "") for number in range(500))))
+        with mock.patch.object(_link, "TURN", 0):
+            self.assertTrue(asyncio.run(read_until_a_call_finishes()))
+
+    def test_unread_replies_keep_their_order_in_batches_and_chunks(self):
+        replies = [{"seq": seq, "value": bytes(seq % 7 * 100)} for seq in range(300)]
+        inbox, popped = _inbox.Inbox(), []
+        with mock.patch.multiple(_inbox, BATCH_BYTES_MAX=2000, CHUNK_BYTES_MAX=500, SHORT_BYTES_MAX=500):
+            for reply in replies:
+                encoded, is_from_parcel = msgpack.packb(reply), reply["seq"] % 5 == 0
+                inbox.append(reply, None if is_from_parcel else encoded, len(encoded))
+                if reply["seq"] % 3 == 0:
+                    popped.append(inbox.pop())
+            self.assertGreater(inbox.size, sum(len(reply["value"]) for reply in replies[len(popped):]))
+            while inbox.batch:
+                popped.append(inbox.pop())
+        self.assertEqual((popped, inbox.size), (replies, 0))
+
     def test_a_dropped_watch_is_cancelled(self):
         changes = self.client.watch("dropped")
         self.assertEqual(self.client.request("KEEPALIVE")["watches"], 1)
@@ -190,7 +243,7 @@ class Streams(WithClient):
 
     def watch_until_all_has_arrived(self):
         changes = self.enterContext(self.client.watch(prefix=self.prefix, after=self.revision - 1))
-        eventually(lambda: len(changes._items._exchange._unread) >= len(self.keys))
+        eventually(lambda: len(changes._items._exchange._unread.batch) >= len(self.keys))
         return changes
 
     def test_a_watch_fetches_the_changes_that_have_arrived_together(self):
@@ -200,7 +253,7 @@ class Streams(WithClient):
 
     def test_a_watch_resumes_after_a_reply_of_a_batch_is_lost(self):
         changes = self.watch_until_all_has_arrived()
-        del changes._items._exchange._unread[100]
+        del changes._items._exchange._unread.batch[100]
         self.assertEqual([next(changes).key for _ in self.keys], self.keys)
 
     def test_a_closed_stream_returns_nothing_of_its_batch(self):
