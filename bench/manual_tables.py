@@ -10,16 +10,16 @@ from collections.abc import Callable, Iterable
 
 Row = list[str]
 
-NOISE = 4 / 3  # Rounds differ by up to this factor, so a smaller ratio is not significant.
+NOISE = 4 / 3  # Rounds often differ by this factor, so a smaller ratio is not significant.
 LARGE_STORES = ("0.63 GB", "2.1 GB", "6.3 GB", "etcd, 2.1 GB")
 # The steps of large_store.py, by their names in the manual.
 TASKS = {"fill": "Fill the store", "list": "List all keys", "stream": "Send a snapshot to a client",
          "snapshot": "`etcdctl snapshot save`", "hash": "`etcdctl endpoint hashkv`",
          "restart": "Kill and restart the leader", "replace": "Replace a member", "delete": "Delete all keys",
          "backup": "`raftbus backup`", "restore": "`raftbus restore`"}
-# The scenarios and clients of overload/run.py.
-OVERLOADS = {("mixed", "go"): "Writes, raftbus", ("mixed", "etcd"): "Writes, etcd",
-             ("lists", "go"): "Lists, raftbus", ("lists", "etcd"): "Lists, etcd"}
+# The scenarios and stores of overload.py.
+OVERLOADS = {("mixed", "raftbus"): "Writes, raftbus", ("mixed", "etcd"): "Writes, etcd",
+             ("lists", "raftbus"): "Lists, raftbus", ("lists", "etcd"): "Lists, etcd"}
 
 
 def find(pattern: str, text: str) -> re.Match[str]:
@@ -61,23 +61,6 @@ def markdown(rows: list[Row]) -> str:
 def number_in(cell: str) -> float:
     digits, suffix = find(r"([\d,.]+(?:e[+-]\d+)?)([kM]/s)?", cell).groups()
     return float(digits.replace(",", "")) * {None: 1, "k/s": 1e3, "M/s": 1e6}[suffix]
-
-
-def machine(settings: str) -> str:
-    def setting(name: str) -> str:
-        return find(rf"^{name} +(.*)", settings)[1]
-
-    version = find(r"^raftbus\n +version +raftbus (\S+)", settings)[1]
-    etcd_version = find(r"^etcd\n +version\D+([\d.]+)", settings)[1]
-    return "\n".join([f"- CPU cores: {setting('cpus')}", f"- Memory: {setting('memory')}",
-                      f"- File system: {setting('disk').split()[0]}", f"- System: {setting('kernel')}",
-                      f"- Programs: raftbus {version} in the build type `Release`, and etcd {etcd_version}"])
-
-
-def native(output: str) -> str:
-    """Leaves out the loads at other nodes that add nothing, and the mixed reads, which need longer rounds."""
-    omitted = re.compile("at all nodes|at followers, 1,024|during large GETs")
-    return markdown([row for row in rows_of(first_table(output)) if not omitted.search(row[0])])
 
 
 def is_behind(workload: Row) -> bool:
@@ -127,8 +110,8 @@ def overload(output: str) -> str:
     records = records_of(output)
     loads = list(dict.fromkeys(record["Load"] for record in records))
     rows = [["Calls", "Figure", *(f"{load}× the capacity" for load in loads)], ["---", "---", *("---:" for _ in loads)]]
-    for (scenario, client), title in OVERLOADS.items():
-        curve = [record for record in records if (record["Scenario"], record["Client"]) == (scenario, client)]
+    for (scenario, store), title in OVERLOADS.items():
+        curve = [record for record in records if (record["Scenario"], record["Store"]) == (scenario, store)]
         if len(curve) != len(loads):
             raise ValueError(f"the output has {len(curve)} of {len(loads)} loads for {title!r}")
         rows += [[title, "Useful work", *(f"{100 * float(record['Useful work']):.0f} %" for record in curve)],
@@ -166,13 +149,13 @@ def readme_regions(page: str) -> dict[str, str]:
             f"| CPU time per update at full load, objects of 500 B | {cpu_share('leases')} | 100 % |\n"
             f"| CPU time per update at full load, objects of 6 kB | {cpu_share('pods')} | 100 % |\n"
             f"| CPU time at a light load of 500 updates a second | {cpu_share('steady')} | 100 % |\n"
-            "| Slowest of 200 updates a second while the leader of 2.1 GB is killed and restarted "
+            "| Slowest update while the leader is killed and restarted, at 200 updates a second "
             f"| {pause:,.0f} ms | {etcd_pause:,.0f} ms |",
         "workloads":
-            "- In [lists, watches, leases and other calls](docs/reference/performance.md#other-workloads-of-etcd), "
-            f"raftbus needs {100 * float(mean):.0f} % of etcd's CPU time, as a geometric mean. "
-            f"It needs more than etcd in {behind} of those {count} measurements, "
-            f"and over a third more in {far_behind}.\n"
+            f"- [Another {count} measurements](docs/reference/performance.md#other-workloads-of-etcd) "
+            "cover lists, watches, leases and other calls. "
+            f"As their geometric mean, raftbus needs {100 * float(mean):.0f} % of etcd's CPU time. "
+            f"It needs more than etcd in {behind} of them, and over a third more in {far_behind}.\n"
             f"- With its own protocol, raftbus serves {writes:,.0f} durable writes or {reads:,.0f} linearizable reads "
             "a second. That load has 256 requests in flight, random values of 64 bytes, no encryption, "
             f"and no history. If the leader is killed under that load, writes resume after {failover:,.0f} ms; "

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: MPL-2.0
 """Runs the benchmarks of the manual, and writes their figures into performance.md and the README.
 
-The run needs root, an idle machine, etcd 3.5 in PATH, 50 GB of disk, and two hours. An interrupted run continues with
-the first command that has no result. All results in the directory must come from the same program.
+The run needs root, an idle machine, etcd 3.5 and gnuplot in PATH, 50 GB of disk in TMPDIR, and two hours. An
+interrupted run continues with the first command that has no result. All results in the directory must come from the
+same program.
 """
 
 import argparse
@@ -11,13 +12,15 @@ import dataclasses
 import hashlib
 import os
 import pathlib
+import platform
+import re
 import shutil
-import subprocess
 import sys
+import tempfile
 from collections.abc import Callable
 
 import manual_tables as tables
-from optimized import PROGRAM, ROOT
+from measuring import PROGRAM, ROOT, etcd_version, output_of
 
 PAGE = ROOT / "docs/reference/performance.md"
 README = ROOT / "README.md"
@@ -28,19 +31,18 @@ class Benchmark:
     name: str  # This is also the name of its region in the page.
     commands: tuple[str, ...]
     format_outputs: Callable[..., str] = tables.first_table  # It receives the output of each command.
+    plot: str = ""  # The name of the file beside the page that the command draws.
 
 
 BENCHMARKS = (
-    Benchmark("large", ("bench/etcd/large_store.py --keys 210000", "bench/etcd/large_store.py --keys 700000",
-                        "bench/etcd/large_store.py --keys 2100000", "bench/etcd/large_store.py --keys 700000 --etcd"),
+    Benchmark("large", ("bench/large_store.py --keys 210000", "bench/large_store.py --keys 700000",
+                        "bench/large_store.py --keys 2100000", "bench/large_store.py --keys 700000 --etcd"),
               tables.large_store),
-    Benchmark("native", ("bench/compare.sh --only raftbus,etcd --seconds 10 --trials 3 --overwrites 4",),
-              tables.native),
-    Benchmark("control-plane", ("bench/compare.sh --control-plane --seconds 10",)),
-    Benchmark("light-load", ("bench/turns/light_load.py --rounds 7",)),
-    Benchmark("workloads", ("bench/compare.sh --workloads --seconds 10 --rounds 1",), tables.workloads),
-    Benchmark("overload", ("bench/overload/run.py --scenarios mixed lists --clients go etcd --loads 0.5 1 3 10",),
-              tables.overload),
+    Benchmark("native", ("bench/native.py --seconds 10",), plot="throughput.svg"),
+    Benchmark("control-plane", ("bench/control_plane.py --seconds 10",)),
+    Benchmark("light-load", ("bench/light_load.py --rounds 7",)),
+    Benchmark("workloads", ("bench/workloads.py --seconds 10 --rounds 1",), tables.workloads),
+    Benchmark("overload", ("bench/overload.py --loads 0.5 1 3 10",), tables.overload),
 )
 
 
@@ -53,23 +55,33 @@ def claim(results: pathlib.Path) -> None:
     record.write_text(digest)
 
 
-def output_of(command: str, place: pathlib.Path) -> str:
-    """Runs the command, unless its output is saved beside `place`. Its further results go into that directory."""
-    saved = place.with_suffix(".txt")
+def machine() -> str:
+    processors = output_of("lscpu")
+    cores = [str(len(os.sched_getaffinity(0))), tables.find(r"^Model name: *(.*)", processors)[1],
+             *(f"virtualized by {name}" for name in re.findall(r"Hypervisor vendor: *(.*)", processors))]
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    file_system = output_of("findmnt", "-n", "-o", "FSTYPE", "-T", tempfile.gettempdir()).split()[-1]
+    return "\n".join([
+        f"- CPU cores: {', '.join(cores)}",
+        f"- Memory: {memory / 2**30:.0f} GiB",
+        f"- File system: {file_system}",
+        f"- System: Linux {platform.release()}, {platform.freedesktop_os_release()['PRETTY_NAME']}",
+        f"- Programs: raftbus {output_of(PROGRAM, '--version').split()[1]} in the build type `Release`, "
+        f"and etcd {etcd_version().split()[-1]}"])
+
+
+def saved_output(command: str, saved: pathlib.Path, *further_words: object) -> str:
+    """Runs the command, unless that file already has its output."""
     if not saved.exists():
-        words = command.split()
-        if words[0] == "bench/compare.sh":
-            words += ["--out", str(place)]
         print(f"running {command}", file=sys.stderr)
-        done = subprocess.run(words, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
-        if done.returncode:
-            sys.exit(f"{done.stdout}'{command}' has failed (above). Correct the cause, and run this script again.")
-        saved.write_text(done.stdout)
+        script, *words = command.split()
+        saved.write_text(output_of(ROOT / script, *words, *further_words))
     return saved.read_text()
 
 
 def region_of(benchmark: Benchmark, results: pathlib.Path) -> str:
-    outputs = [output_of(command, results / f"{benchmark.name}-{number}")
+    plot = ["--plot", results / benchmark.plot] if benchmark.plot else []
+    outputs = [saved_output(command, results / f"{benchmark.name}-{number}.txt", *plot)
                for number, command in enumerate(benchmark.commands, 1)]
     label = "Command" if len(outputs) == 1 else "Commands"
     return f"{label}: `{'`, `'.join(benchmark.commands)}`\n\n{benchmark.format_outputs(*outputs)}"
@@ -81,15 +93,17 @@ def main() -> None:
                         help="the directory for the raw results (default: compare-results/manual)")
     results = parser.parse_args().results.resolve()
     if not os.path.exists(PROGRAM):
-        sys.exit(1)  # The module `optimized` has printed the cause.
+        sys.exit(1)  # The module `measuring` has printed the cause.
     claim(results)
-    regions = {benchmark.name: region_of(benchmark, results) for benchmark in BENCHMARKS}
-    regions["machine"] = tables.machine((results / "native-1/settings.txt").read_text())
+    regions = {"machine": machine()}
+    regions |= {benchmark.name: region_of(benchmark, results) for benchmark in BENCHMARKS}
     page = tables.with_regions(PAGE.read_text(), regions)
     readme = tables.with_regions(README.read_text(), tables.readme_regions(page))
     PAGE.write_text(page)
     README.write_text(readme)
-    shutil.copy(results / "native-1/throughput.svg", PAGE.parent)
+    for benchmark in BENCHMARKS:
+        if benchmark.plot:
+            shutil.copy(results / benchmark.plot, PAGE.parent)
 
 
 if __name__ == "__main__":
