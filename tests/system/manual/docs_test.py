@@ -44,7 +44,7 @@ NOT_RUN = {
     "needs root": ("sh", r"\bsudo |^docker |^apt-get |cmake --install"),
     "needs other machines": ("sh", r"^(scp|ssh) "),
     "needs another store": ("sh", r"^etcd(ctl|utl) |db\.before-raftbus"),
-    "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|bench/publish\.py|build/(dev|daily)/"),
+    "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|build/(dev|daily)/"),
     "a diagram": ("text", "─|--"),
     "a line of the log": ("text", r"\A.*\n\Z"),
     "for another program": ("yaml", "scrape_configs"),
@@ -274,8 +274,7 @@ class Recipes(Traces):
             self.cluster.heal()
             self.cluster.wait_until_ready()
             return
-        stages = {"--errors": self.failed_request, "--key colour": self.overwritten_key,
-                  "--key orders/17": self.call_of_a_library, "get lock/": self.stuck_lock}
+        stages = {"--errors": self.failed_request, "--key colour": self.overwritten_key, "get lock/": self.stuck_lock}
         [stage] = [stage for words, stage in stages.items() if words in command]
         stage()
         super().follow(block)
@@ -292,9 +291,6 @@ class Recipes(Traces):
     def overwritten_key(self):
         for _ in range(3):
             self.cluster.ask(2, "SET", key="colour", value="red")
-
-    def call_of_a_library(self):
-        self.reader.succeed("""python3 -c 'import raftbus; raftbus.SyncClient().set("orders/17", "paid")'""")
 
     def stuck_semaphore(self, block):
         self.stuck_lock("builds", "--limit", "3")
