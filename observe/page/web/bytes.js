@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: MPL-2.0
 // bytes: keys and values as text that a user can read and type.
 //
-// A key is handled as its label, which determines its bytes: \xNN stands for a byte that is
-// invisible or not UTF-8, and for a backslash that would otherwise begin such an escape.
+// A key is handled as its label, which determines its bytes: ‹ff› stands for a byte that is
+// invisible or not UTF-8, and for each byte of a "‹" that would otherwise begin such an escape.
+// Labels are displayed and appear in addresses. An input field never contains one: its text is literal.
 
-/** The escapes that a label can contain. Any other \xNN, such as \x2d, is four ordinary characters. */
-const ESCAPE = /\\x([0189a-f][0-9a-f]|20|5c|7f)/g;
+const ESCAPE = /‹([0-9a-f]{2})›/g;
+/** In a text with one character for each byte: a possible UTF-8 sequence, or another byte that is not printable ASCII. */
+const SPECIAL_BYTES = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]/g;
+/**
+ * An input field cannot hold a line break or a byte that is not UTF-8, so a prefilled field has this code plus the byte.
+ * The sum is an unpaired surrogate, which the browser draws as a placeholder, and which no keyboard produces.
+ */
+const PLACEHOLDER_BASE = 0xdc00;
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
@@ -34,30 +41,46 @@ function fromBinary(binary) {
   }
 }
 
+/**
+ * Returns the character that a match of SPECIAL_BYTES encodes, or null for a control byte or invalid UTF-8.
+ * @param {string} sequence
+ */
+function characterOf(sequence) {
+  const text = sequence.length > 1 ? fromBinary(sequence) : null;
+  return typeof text === "string" ? text : null;
+}
+
 /** @param {Bytes} data */
-const escapedOf = data => binaryOf(data).replace(
-  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\(?=x(?:[0189a-f][0-9a-f]|20|5c|7f))/g, sequence => {
-    const text = sequence.length > 1 ? fromBinary(sequence) : null;  // A single byte that matches is never visible.
-    const visible = typeof text === "string" && !/[\p{C}\p{Z}\\]/u.test(text);
-    return visible ? text : Array.from(sequence, c => `\\x${hexDigits(c.charCodeAt(0))}`).join("");
-  });
+const escapedOf = data => binaryOf(data).replace(SPECIAL_BYTES, (sequence, at, binary) => {
+  const text = characterOf(sequence), mimicsEscape = text === "‹" && /^[0-9a-f]{2}\xe2\x80\xba/.test(binary.slice(at + 3, at + 8));
+  const visible = text !== null && !/[\p{C}\p{Z}]/u.test(text) && !mimicsEscape;
+  return visible ? text : Array.from(sequence, c => `‹${hexDigits(c.charCodeAt(0))}›`).join("");
+});
 
 /**
  * A space is visible only between two other characters of a name.
  * @param {Bytes} data
  */
-const labelOf = data => escapedOf(data).replace(/(?<=^|[/ ]) | (?=$|[/ ])/g, "\\x20");
+const labelOf = data => escapedOf(data).replace(/(?<=^|[/ ]) | (?=$|[/ ])/g, "‹20›");
 
 /**
  * The reverse of labelOf().
  * @param {string} label
  */
-const keyOf = label => fromBinary(binaryOf(label).replace(ESCAPE, (_, digits) => String.fromCharCode(parseInt(digits, 16))));
+const keyOf = label => fromBinary(label.split(ESCAPE).map((part, i) => i % 2 ? String.fromCharCode(parseInt(part, 16)) : binaryOf(part)).join(""));
+
 /**
- * Returns the label of a name that the user has typed or linked to. Text that is no label is taken literally.
+ * Returns the text with which an input field is prefilled.
+ * @param {string} label
+ */
+const fieldTextOf = label => binaryOf(keyOf(label)).replace(SPECIAL_BYTES, sequence =>
+  characterOf(sequence) ?? Array.from(sequence, c => String.fromCharCode(PLACEHOLDER_BASE + c.charCodeAt(0))).join(""));
+/**
+ * The reverse of fieldTextOf(). Whatever the user has typed or pasted is literal.
  * @param {string} text
  */
-const labelOfTyped = text => labelOf(keyOf(text)) === text ? text : labelOf(text);
+const labelOfTyped = text => labelOf(fromBinary(text.split(/([\udc00-\udcff])/u)
+  .map((part, i) => i % 2 ? String.fromCharCode(part.charCodeAt(0) - PLACEHOLDER_BASE) : binaryOf(part)).join("")));
 /**
  * Returns the label up to its last "/".
  * @param {string} label
@@ -83,7 +106,7 @@ const isText = data => typeof data === "string" && !/[^\P{Cc}\t\n\r]/u.test(data
  * Returns the text within binary data. A dot replaces each byte that is invisible or not UTF-8, so the result does not determine the bytes.
  * @param {Bytes} data
  */
-const readableOf = data => escapedOf(data).replace(ESCAPE, escape => escape === "\\x5c" ? "\\" : "·");
+const readableOf = data => escapedOf(data).replace(ESCAPE, "·");
 /**
  * Returns whether binary data contains something like a word. Otherwise its byte values are more useful than its text.
  * @param {Bytes} data

@@ -92,7 +92,7 @@ function binaryLines(data) {
   const lines = [""];
   let escapes = 0;
   // The parts alternate between visible text, which may be empty, and one escape.
-  escapedOf(data).split(/(\\x[0-9a-f]{2})/).forEach((part, i) => {
+  escapedOf(data).split(/(‹[0-9a-f]{2}›)/).forEach((part, i) => {
     const isEscape = i % 2 === 1;
     if (isEscape ? escapes === DIFF_LINE_ESCAPES : escapes > 0 && part.length >= DIFF_STRING_MIN) {
       lines.push("");
@@ -106,7 +106,7 @@ function binaryLines(data) {
 
 /**
  * Returns the lines of two values in a form that hides no difference. Only compact JSON is indented.
- * Binary data is text with \xNN escapes if it contains words, and otherwise hex.
+ * Binary data is text with escapes if it contains words, and otherwise hex.
  * @param {Bytes | null} before Null for an absent key.
  * @param {Bytes | null} after
  */

@@ -98,7 +98,7 @@ class KeysView {
     });
     $("search").onsubmit = guarded(() => {
       this.#listed = false;
-      router.go(addressOf("keys", { prefix: control("prefix").value, contains: control("name-part").value }));
+      router.go(addressOf("keys", { prefix: labelOfTyped(control("prefix").value), contains: labelOfTyped(control("name-part").value) }));
     });
     $("new-key").onclick = () => router.go(addressOf("keys", { ...this.#place, create: "1" }));
     $("create").onsubmit = guarded(async () => {
@@ -110,7 +110,7 @@ class KeysView {
 
   /** @param {URLSearchParams} parameters */
   enter(parameters) {
-    const [prefix, contains, key] = ["prefix", "contains", "key"].map(name => labelOfTyped(parameters.get(name) ?? ""));
+    const [prefix, contains, key] = ["prefix", "contains", "key"].map(name => labelOf(keyOf(parameters.get(name) ?? "")));
     const [start, create] = ["start", "create"].map(name => parameters.get(name) ?? "");
     const sameList = prefix === this.#place.prefix && contains === this.#place.contains;
     this.#listed &&= sameList && start === this.#place.start;
@@ -123,7 +123,7 @@ class KeysView {
     $("create").hidden = !create;
     show("key-name", create ? "New key" : shortened(key, 300));
     this.#editor.open(key);
-    if (create) Object.assign(control("new-name"), { value: folderOf(prefix) }).focus();
+    if (create) Object.assign(control("new-name"), { value: fieldTextOf(folderOf(prefix)) }).focus();
     if (key && $("details").getBoundingClientRect().top < 0) $("details").scrollIntoView();
     if (this.#listed) this.#markOpenKey();
     else this.#list();
@@ -137,8 +137,8 @@ class KeysView {
   async #list() {
     const signal = this.#listing.renew(), { prefix, contains, start } = this.#place;
     this.#listed = true;
-    control("prefix").value = prefix;
-    control("name-part").value = contains;
+    control("prefix").value = fieldTextOf(prefix);
+    control("name-part").value = fieldTextOf(contains);
     this.#drawCrumbs();
     $("keys").setAttribute("aria-busy", "true");
     try {

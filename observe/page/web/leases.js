@@ -150,7 +150,7 @@ class LeasesView {
    */
   #watchingWaiters(label) {
     const REPORTED_BYTES_MAX = 128, { frame, trouble } = this.#cluster, all = frame?.busiest?.waiters;
-    if (!all || trouble || new TextEncoder().encode(label).length > REPORTED_BYTES_MAX) return hint("unknown");
+    if (!all || trouble || byteCount(keyOf(label)) > REPORTED_BYTES_MAX) return hint("unknown");
     const waiters = all.filter(({ lock }) => labelOf(lock) === label)
       .map(row => html("div", { class: "mono" }, [programText(row), row.client].filter(Boolean).join(" · ") || "unnamed"));
     return html("div", {}, ...waiters.length ? waiters : [hint("none")]);
@@ -185,7 +185,7 @@ class LeasesView {
       const links = labels.map(key => ({ cells: [html("a", { class: "mono", href: addressOfKey(key) }, shortened(key, 300))] }));
       return [title, facts, links.length ? table([["Key"]], links, "records") : "",
         !start && !more && labels.length < row.keys && !this.#permissions.readsAll ? hint("The other keys are outside the prefixes that are shown.") : "",
-        more ? html("p", {}, html("a", { class: "button", href: this.#address({ start: `${labels.at(-1)}\\x00` }) }, "Next keys")) : ""];
+        more ? html("p", {}, html("a", { class: "button", href: this.#address({ start: `${labels.at(-1)}‹00›` }) }, "Next keys")) : ""];
     } catch (error) {
       return [title, facts, problem(error)];
     }

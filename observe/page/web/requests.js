@@ -8,6 +8,13 @@ const LINES_PER_OPERATION_MAX = 50;
 const outcomeOf = ({ reply }) => reply ? reply.text.slice("Reply ".length) : "no reply seen";
 
 /**
+ * A trace escapes the backslashes and the invisible characters of a key, but the text of a search is literal.
+ * @param {string} text
+ */
+const withoutTraceEscapes = text => text.replace(/(?:\\x[0-9a-f]{2})+|\\u([0-9a-f]{4})/g, (escapes, code) => code ? String.fromCharCode(parseInt(code, 16)) :
+  new TextDecoder().decode(Uint8Array.from(escapes.split("\\x").slice(1), digits => parseInt(String(digits), 16))));
+
+/**
  * Returns the newest matching requests, oldest first. Requests with the same sender, text and outcome have one line.
  * @param {RaftMessage[]} requests
  * @param {string} search
@@ -20,7 +27,8 @@ function requestLines(requests, search) {
   for (const message of [...requests].reverse()) {
     const operation = message.reply?.error ? `${message.type} failed` : message.type, used = linesByOperation.get(operation) ?? 0;
     if (used === LINES_PER_OPERATION_MAX) continue;
-    if (!`${message.text} ${message.request} ${outcomeOf(message)}`.includes(search)) continue;
+    const shown = `${message.text} ${message.request} ${outcomeOf(message)}`;
+    if (!shown.includes(search) && !withoutTraceEscapes(shown).includes(search)) continue;
     const key = `${message.text} ${outcomeOf(message)}`, line = lines.get(key) ?? { message, count: 0 };
     if (!line.count) linesByOperation.set(operation, used + 1);
     ++line.count;

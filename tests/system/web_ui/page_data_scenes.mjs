@@ -29,7 +29,7 @@ export async function browsing() {
   await sees("#keys tr", /motd.*Welcome.*7 B.*(2h|1h 59m)/);
   await examine("keys");
 
-  await follow("\\xff\\x0a");
+  await follow("‹ff›‹0a›");
   await sees("#revision", "2 B");
   assert.equal(await page.inputValue("#value"), "ff 00");
   await follow("blob");

@@ -19,14 +19,67 @@ export async function namesWithEscapes() {
   await sees("#revision", "no such key");
   assert.equal(raftbus("get", "units/a-b"), "units/a-b");
   assert.throws(() => raftbus("get", "units/a\\x2db"));
-  await follow("\\x20a", "#keys");
-  await follow("a\\x20", "#keys");
-  await sees("#key-name", "units/a\\x20");
+  await follow("‹20›a", "#keys");
+  await follow("a‹20›", "#keys");
+  await sees("#key-name", "units/a‹20›");
   await until("the key with the space is open", async () => await page.inputValue("#value") === "units/a ");
 
   await press("New key");
   await enter("#new-name", "units/a-b");
   await sees("#notice", "already exists");
+}
+
+/** Returns the value of the key, whose name has one character for each byte. */
+const storedAt = name => page.evaluate(async base64 => {
+  const body = JSON.stringify({ op: "GET", key: { base64 } });
+  return (await (await fetch(`call?${globalThis.sessionStorage.token}`, { method: "POST", body })).json()).value;
+}, btoa(name));
+
+async function saveNewKey(value) {
+  await sees("#revision:visible", "no such key");
+  await save(value);
+  await sees("#editor:not([inert]) #revision", "Revision");
+}
+
+export async function typedNamesAreLiteral() {
+  await follow("Keys");
+  for (const key of ["typed/build\\x86\\app", "typed/‹86›"]) {
+    await press("New key");
+    await enter("#new-name", key);
+    await saveNewKey("typed");
+    assert.equal(raftbus("get", key), "typed");
+  }
+  importKeys([{ key: { base64: btoa("typed/build\x86\\app") }, value: "one byte" }]);
+  await enter("#name-part", "\\x86");
+  await sees("#keys-pager", "1 found");
+  await sees("#keys tr", /^build\\x86\\apptyped/);
+  await page.fill("#name-part", "");
+  await enter("#prefix", "typed/build");
+  await sees("#keys tr", /^build‹86›\\appone byte/);
+  await enter("#prefix", "typed/build\\x86");
+  await sees("#keys-pager", /^1 key/);
+  await sees("#keys tr", /^build\\x86\\apptyped/);
+  await openKey("typed/build\\x86\\app");
+  await sees("#revision:visible", "5 B");
+}
+
+export async function prefilledNamesKeepTheirBytes() {
+  // The first folder has a zero-width non-joiner, and no input field can hold the second one.
+  for (const [i, folder] of ["a\xe2\x80\x8cb", "\xff\n\\x86 "].entries()) {
+    importKeys([{ key: { base64: btoa(`prefilled${i}/${folder}/old`) }, value: "old" }]);
+    await enter("#key", `prefilled${i}/`);
+    await page.click(`#keys a.folder[href*="prefilled${i}/"]`);
+    await sees("#keys a", /^old$/);
+    await press("New key");
+    await page.press("#new-name", "End");
+    await page.keyboard.type("new\\x86\n");
+    await saveNewKey("new");
+    assert.equal(await storedAt(`prefilled${i}/${folder}/new\\x86`), "new");
+    await page.press("#prefix", "End");
+    await page.keyboard.type("ne\n");
+    await sees("#keys-pager", /^1 key/);
+    await sees("#keys a", /^new\\x86$/);
+  }
 }
 
 export async function searchingWithinThePrefix() {

@@ -54,6 +54,15 @@ export async function followingARequest() {
   await press("Now");
 }
 
+export async function searchingForABackslash() {
+  await follow("Raft");
+  await untilTraced();
+  raftbus("set", "path\\x86\u200cé", "v");
+  await page.fill("#request-search", "path\\x86\u200cé");
+  await request("Set path").waitFor();
+  await page.fill("#request-search", "");
+}
+
 export async function aLongPause() {
   const isFeed = url => url.pathname === "/events";
   await follow("Raft");

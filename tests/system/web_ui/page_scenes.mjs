@@ -12,9 +12,9 @@ import {
 } from "./page_data_scenes.mjs";
 import {
   aLinkInANewTab, aRenewedKey, aSemaphore, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf,
-  queuedLocks, searchingWithinThePrefix, slowAndLostReplies,
+  prefilledNamesKeepTheirBytes, queuedLocks, searchingWithinThePrefix, slowAndLostReplies, typedNamesAreLiteral,
 } from "./page_naming_scenes.mjs";
-import { aLongPause, anEarlierRequest, followingARequest, playingARecording } from "./page_request_scenes.mjs";
+import { aLongPause, anEarlierRequest, followingARequest, playingARecording, searchingForABackslash } from "./page_request_scenes.mjs";
 
 /** Waits until every node that responds has run long enough to have a sample for the charts. */
 const untilSampled = () => until("the nodes have taken a sample", async () =>
@@ -119,6 +119,7 @@ const scenes = {
   async requests() {
     await anEarlierRequest();
     await followingARequest();
+    await searchingForABackslash();
     await playingARecording();
     await aLongPause();
   },
@@ -126,6 +127,8 @@ const scenes = {
   async names() {
     await searchingWithinThePrefix();
     await namesWithEscapes();
+    await typedNamesAreLiteral();
+    await prefilledNamesKeepTheirBytes();
     await pastingCrlf();
     await slowAndLostReplies();
     await conflictsAndEarlierValues();

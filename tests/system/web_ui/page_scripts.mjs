@@ -8,42 +8,42 @@ import { runInThisContext } from "node:vm";
 const source = ["bytes", "diff", "requests"].map(name => readFileSync(new URL(`../../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
 const { labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange } = runInThisContext(
   `${source}; ({ labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange })`);
-const { previewOf, readableOf, binaryLines, labelOfTyped } = runInThisContext("({ previewOf, readableOf, binaryLines, labelOfTyped })");
+const { previewOf, readableOf, binaryLines, labelOfTyped, fieldTextOf } = runInThisContext("({ previewOf, readableOf, binaryLines, labelOfTyped, fieldTextOf })");
 
 /** Returns all sequences of at most `length` parts. */
 const sequences = (parts, length) => length ? [[], ...sequences(parts, length - 1).flatMap(rest => parts.map(part => [part, ...rest]))] : [[]];
 
 test("a label determines its key", () => {
-  for (const parts of sequences(["\\", "x", "5c", "2d", " ", "\n", "\xc3", "\xa9", "\xff", "\xef\xbb\xbf", "\xed\xa0\x80"], 4)) {
+  for (const parts of sequences(["\xe2\x80\xb9", "\xe2\x80\xba", "2d", "\xf0\x9f\x90\x80", " ", "\n", "\xc3", "\xa9", "\xff", "\xef\xbb\xbf", "\xed\xa0\x80"], 4)) {
     const key = fromBinary(parts.join(""));
     assert.deepEqual(keyOf(labelOf(key)), key);
-    assert.equal(labelOfTyped(labelOf(key)), labelOf(key));
+    assert.equal(labelOfTyped(fieldTextOf(labelOf(key))), labelOf(key));
   }
 });
 
 test("a label escapes only what a reader could not see", () => {
   assert.equal(labelOf("café/C:\\dir 日本"), "café/C:\\dir 日本");
-  assert.equal(labelOf("a\u202eb\t"), "a\\xe2\\x80\\xaeb\\x09");
-  assert.equal(labelOf(fromBinary("\xc3\xa9/\xff")), "é/\\xff");
+  assert.equal(labelOf("a\u202eb\t"), "a‹e2›‹80›‹ae›b‹09›");
+  assert.equal(labelOf(fromBinary("\xc3\xa9/\xff")), "é/‹ff›");
 });
 
-test("a typed name is literal unless it is a label", () => {
-  for (const name of ["a\\x2db", "C:\\x64\\app", "caf\\xc3\\xa9", "a\\x20b", "a "]) assert.equal(keyOf(labelOfTyped(name)), name);
+test("a typed name is literal", () => {
+  for (const name of ["a\\x2db", "C:\\x64\\app", "caf\\xc3\\xa9", "a\\x20b", "a ", "\\x86", "‹86›", "🐀"]) assert.equal(keyOf(labelOfTyped(name)), name);
 });
 
 test("binary data shows its text, or its bytes if it has no words", () => {
   assert.equal(readableOf(fromBinary("\0caf\xc3\xa9\xff\\x41\xe2\x80\xae")), "·café·\\x41···");
   assert.equal(previewOf("\x12\tConfigMap"), "··ConfigMap");
-  assert.equal(previewOf(fromBinary("\xff\0")), "\\xff\\x00");
+  assert.equal(previewOf(fromBinary("\xff\0")), "‹ff›‹00›");
   assert.deepEqual(comparableLines(fromBinary("\xff\0"), null), [["ff 00"], []]);
 });
 
 test("the lines of binary data determine its bytes, and begin with its strings", () => {
-  for (const parts of sequences(["\\", "x00", "word", "\n", "\0".repeat(17), "\xc3", "\xa9"], 4)) {
+  for (const parts of sequences(["\xe2\x80\xb9", "00\xe2\x80\xba", "word", "\n", "\0".repeat(17), "\xc3", "\xa9"], 4)) {
     const value = fromBinary(parts.join(""));
     assert.deepEqual(keyOf(binaryLines(value).join("")), value);
   }
-  assert.deepEqual(binaryLines("k8s\0v1\x12Pod\x04shop"), ["k8s\\x00v1\\x12", "Pod\\x04", "shop"]);
+  assert.deepEqual(binaryLines("k8s\0v1\x12Pod\x04shop"), ["k8s‹00›v1‹12›", "Pod‹04›", "shop"]);
   assert.equal(binaryLines("\0".repeat(33)).length, 3);
 });
 
