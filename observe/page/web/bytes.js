@@ -145,6 +145,8 @@ function layOutJson(text, indented) {
 const endOf = text => text.slice(text.trimEnd().length);
 /** @param {Bytes} data */
 const isCompactJson = data => isJson(data) && layOutJson(String(data), false) === data;
+/** @param {Bytes} data */
+const isJsonDocument = data => /^[[{]/.test(String(data)) && isJson(data);
 
 /** A text area blocks the browser for about 30 ms per 1,000 lines. */
 const EDITABLE_LINES_MAX = 10_000;
@@ -160,9 +162,7 @@ const hasTooManyLines = text => text.split("\n", EDITABLE_LINES_MAX + 1).length 
  */
 function formOf(data) {
   if (!isText(data)) return "Hex";
-  if (!/^[[{]/.test(String(data)) || !isJson(data)) return "Text";
-  const indented = layOutJson(String(data), true);
-  return (indented === data || isCompactJson(data)) && !hasTooManyLines(indented) ? "JSON" : "Text";
+  return isJsonDocument(data) && layOutJson(String(data), true) === data ? "JSON" : "Text";
 }
 
 /**
@@ -179,17 +179,13 @@ function textOf(data, form) {
 }
 
 /**
- * The reverse of textOf().
+ * Returns the bytes that a text in this form shows.
  * @param {string} text
  * @param {ValueForm} form
- * @param {Bytes} original The value from which the text was made. Compact JSON stays compact.
  * @param {boolean} crlf Whether the lines end with CRLF.
  */
-function dataOf(text, form, original, crlf = usesCrlf(original)) {
-  if (form !== "Hex") {
-    const laidOut = form === "JSON" && isCompactJson(original) && isJson(text) ? layOutJson(text, false) : text;
-    return crlf ? laidOut.replaceAll("\n", "\r\n") : laidOut;
-  }
+function dataOf(text, form, crlf) {
+  if (form !== "Hex") return crlf ? text.replaceAll("\n", "\r\n") : text;
   const digits = text.replace(/\s/g, "");
   if (digits.length % 2 || /[^0-9a-f]/i.test(digits)) throw new Error("Hex needs two digits for each byte, such as 00 ff.");
   return fromBinary(digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16))));

@@ -105,7 +105,7 @@ function binaryLines(data) {
 }
 
 /**
- * Returns the lines of two values in a form that hides no difference. Only compact JSON is indented.
+ * Returns the lines of two values in a form that hides no difference.
  * Binary data is text with escapes if it contains words, and otherwise hex.
  * @param {Bytes | null} before Null for an absent key.
  * @param {Bytes | null} after
@@ -113,10 +113,10 @@ function binaryLines(data) {
 function comparableLines(before, after) {
   const values = [before, after].flatMap(value => value === null ? [] : [value]);
   const has = (/** @type {string} */ character) => values.some(value => String(value).includes(character));
-  const binary = !values.every(isText) || has("\r") && has("␍"), compact = values.every(isCompactJson);
+  const binary = !values.every(isText) || has("\r") && has("␍");
   if (binary && values.some(hasWords)) return [before, after].map(value => value === null ? [] : binaryLines(value));
   return [before, after].map(value => value === null ? [] :
-    (binary ? textOf(value, "Hex") : compact ? layOutJson(String(value), true) : String(value)).replaceAll("\r", "␍").split("\n"));
+    (binary ? textOf(value, "Hex") : String(value)).replaceAll("\r", "␍").split("\n"));
 }
 
 /**

@@ -191,8 +191,11 @@ class Editor {
     return text === textOf(this.#draft, this.#form) && (this.#crlf === usesCrlf(this.#draft) || !text.includes("\n"));
   }
 
-  /** Returns the value in the text area. */
-  #typed() { return this.#showsDraft() ? this.#draft : dataOf(control("value").value, this.#form, this.#draft, this.#crlf); }
+  /** Returns the bytes that the text area shows. A save stores exactly these. */
+  #shown() { return dataOf(control("value").value, this.#form, this.#crlf); }
+
+  /** Like #shown(), but without the indentation of the JSON form until the user types: a mere look is no edit. */
+  #typed() { return this.#showsDraft() ? this.#draft : this.#shown(); }
 
   /**
    * A text area forgets the line endings of pasted text. They become those of the value, unless other lines remain.
@@ -243,8 +246,9 @@ class Editor {
 
   async #save() {
     if (!this.#stored) return;
-    const value = this.#typed(), [expiry, effect] = chosenExpiry(this.#stored);
-    const warnings = this.#form === "JSON" && !isJson(value) ? [html("p", { class: "banner impaired" }, "The new value is not valid JSON.")] : [];
+    const value = this.#shown(), [expiry, effect] = chosenExpiry(this.#stored);
+    const expectsJson = this.#form === "JSON" || isJsonDocument(this.#stored.value ?? "");
+    const warnings = expectsJson && !isJson(value) ? [html("p", { class: "banner impaired" }, "The new value is not valid JSON.")] : [];
     await this.#write("Save", { op: "SET", value, ...expiry }, [...warnings, ...boundedDiff(this.#stored.value, value), effect]);
   }
 

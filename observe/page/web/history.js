@@ -56,7 +56,9 @@ class KeyHistory {
         ` The size changed from ${plural(older.size, "byte")} to ${plural(change.size, "byte")}.` : "";
       const note = cut ? `Only the first 128 KiB are compared.${sizes}` : older ? "" : "No earlier value is loaded.";
       const ifEqual = cut ? "The values begin alike, but may differ after the compared part." : undefined;
-      entry.append(before === null && after === null ? "" : diffView(before, after, ifEqual), hint(note), after === null ? "" : this.#actions(change));
+      const compact = [before, after].every(value => value === null || isCompactJson(value));
+      const [a, b] = [before, after].map(value => compact && value !== null ? layOutJson(String(value), true) : value);
+      entry.append(before === null && after === null ? "" : diffView(a, b, ifEqual), hint(note), after === null ? "" : this.#actions(change));
     }, { once: true });
     return entry;
   }

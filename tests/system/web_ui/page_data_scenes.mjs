@@ -60,14 +60,16 @@ export async function editing() {
   raftbus("set", key, key);
   raftbus("set", key, json(2));
   await openKey(key);
-  await sees("#forms [aria-pressed=true]", "JSON");
-  const shown = await page.inputValue("#value");
-  assert.equal(shown, '{\n  "big": 12345678901234567890,\n  "replicas": 2,\n  "tags": []\n}');
+  await sees("#revision:visible", "Revision");
+  await press("JSON");
+  assert.equal(await page.inputValue("#value"), '{\n  "big": 12345678901234567890,\n  "replicas": 2,\n  "tags": []\n}');
+  await press("Text");
+  assert.equal(await page.inputValue("#value"), json(2));
 
   const lease = raftbus("lease", "grant", "1h").trim();
   raftbus("set", key, json(3), "--lease", lease);
-  await save(shown.replace(": 2,", ": 5,"));
-  await sees("#key-problem", /has been written.*- +"replicas": 2,\+ +"replicas": 3/);
+  await save(json(5));
+  await sees("#key-problem", /has been written.*- .*"replicas":2,.*\+ .*"replicas":3/);
   assert.equal(raftbus("get", key), json(3));
   await follow("Overview");
   await page.goBack();

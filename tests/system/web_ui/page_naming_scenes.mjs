@@ -91,17 +91,36 @@ export async function searchingWithinThePrefix() {
   await sees("#keys-pager", "1 found");
 }
 
-export async function pastingCrlf() {
-  await openKey("edit/crlf");
-  await sees("#revision", "no such key");
+async function pasteOverTheValue(text) {
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
-  await page.evaluate(() => navigator.clipboard.writeText("a=1\r\nb=2\r\n"));
+  await page.evaluate(pasted => navigator.clipboard.writeText(pasted), text);
+  await page.press("#value", "Control+A");
   await page.press("#value", "Control+V");
-  await until("the text is pasted", async () => await page.inputValue("#value") !== "");
-  await press("Save …");
-  await confirm();
-  await sees("#revision", "Revision");
-  assert.equal(raftbus("get", "edit/crlf"), "a=1\r\nb=2\r\n");
+  await until("the text is pasted", async () => await page.inputValue("#value") === text.replaceAll("\r", ""));
+}
+
+export async function savingWhatIsShown() {
+  const indented = '{\n  "a": 1,\n  "b": [1, 2]\n}\n';
+  const edits = [
+    ["a=1\r\nb=2\r\n", pasteOverTheValue],
+    [indented, pasteOverTheValue],
+    [indented.replaceAll("\n", "\r\n"), text => press("JSON").then(() => pasteOverTheValue(text))],
+    ['{\n  "a": 0\n}', () => press("JSON")],
+    ['{"a":2}', pasteOverTheValue],
+  ];
+  for (const [i, [text, edit]] of edits.entries()) {
+    raftbus("set", `edit/shown${i}`, '{"a":0}');
+    await openKey(`edit/shown${i}`);
+    await sees("#revision:visible", "7 B");
+    const revision = await page.textContent("#revision");
+    await edit(text);
+    await press("Save …");
+    const added = await page.locator("#compare .added").allTextContents();
+    await confirm();
+    await until("the write is done", async () => await page.textContent("#revision") !== revision);
+    assert.equal(raftbus("get", `edit/shown${i}`), text);
+    assert.equal(added.map(line => line.slice(2)).join("\n").replaceAll("␍", "\r"), text);
+  }
 }
 
 export async function slowAndLostReplies() {

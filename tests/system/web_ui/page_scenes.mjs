@@ -11,8 +11,8 @@ import {
   binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
 } from "./page_data_scenes.mjs";
 import {
-  aLinkInANewTab, aRenewedKey, aSemaphore, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes, pastingCrlf,
-  prefilledNamesKeepTheirBytes, queuedLocks, searchingWithinThePrefix, slowAndLostReplies, typedNamesAreLiteral,
+  aLinkInANewTab, aRenewedKey, aSemaphore, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes,
+  prefilledNamesKeepTheirBytes, queuedLocks, savingWhatIsShown, searchingWithinThePrefix, slowAndLostReplies, typedNamesAreLiteral,
 } from "./page_naming_scenes.mjs";
 import { aLongPause, anEarlierRequest, followingARequest, playingARecording, searchingForABackslash } from "./page_request_scenes.mjs";
 
@@ -129,7 +129,7 @@ const scenes = {
     await namesWithEscapes();
     await typedNamesAreLiteral();
     await prefilledNamesKeepTheirBytes();
-    await pastingCrlf();
+    await savingWhatIsShown();
     await slowAndLostReplies();
     await conflictsAndEarlierValues();
     await aRenewedKey();

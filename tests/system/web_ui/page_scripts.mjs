@@ -68,9 +68,8 @@ test("the form in which a value opens preserves its bytes", () => {
   for (const value of [...layouts, "[\n\t1\n]", "[\r\n  1\r\n]\r\n", "[\n  1\n]\n"]) {
     const form = formOf(value), text = textOf(value, form);
     assert(!text.includes("\r"));
-    assert.equal(dataOf(text, form, value), value);
+    assert.equal(dataOf(text, form, value.includes("\r\n")), value);
   }
-  assert.equal(formOf(`[${"1,".repeat(10_000)}1]`), "Text");
 });
 
 test("a diff hides no change of white space", () => {
