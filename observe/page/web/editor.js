@@ -135,9 +135,14 @@ class Editor {
     return call({ op: "GET", key, with_ttl: true }, signal);
   }
 
+  /** An edit that the user makes before the reply arrives stays, and still depends on the revision that the user saw. */
   async #load() {
+    const inputs = () => JSON.stringify(["value", "ending", "expiry", "ttl"].map(id => control(id).value)), before = inputs();
     try {
-      this.#showStored(await this.#read());
+      const stored = await this.#read();
+      if (inputs() !== before && this.#edited()) return show("value-note", "You have edited the value meanwhile, so it was not reloaded.");
+      this.#showStored(stored);
+      this.#history.refresh();
       show("key-problem");
     } catch (error) {
       if (!wasCancelled(error)) show("key-problem", problem(error), this.#stored ? "" : html("button", { onclick: () => this.#load() }, "Reload"));
@@ -315,6 +320,7 @@ class Editor {
     const stored = await this.#read(), edited = this.#edited();
     if (edited) this.#describe(stored);
     else this.#showStored(stored);
+    this.#history.refresh();
     const advice = JSON.stringify(stored.value ?? null) === JSON.stringify(wanted) ?
       "That is the change that you asked for, so an earlier attempt may have succeeded." :
       `${edited ? "Your text is still in the editor. " : ""}Repeat the action to overwrite this change, or reload the key.`;

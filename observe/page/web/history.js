@@ -22,6 +22,11 @@ class KeyHistory {
     show("changes");
   }
 
+  /** Reads the history again if the user has asked for it. */
+  refresh() {
+    if ($("changes").hasChildNodes()) this.#load([]);
+  }
+
   /** @param {KeyChange[]} newer The changes that are already shown. */
   async #load(newer) {
     const signal = this.#reading.renew(), oldest = newer.at(-1);

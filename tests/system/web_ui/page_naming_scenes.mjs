@@ -151,16 +151,39 @@ export async function slowAndLostReplies() {
   assert.equal(raftbus("get", "edit/slow"), "second");
 }
 
+export async function typingDuringAReload() {
+  raftbus("set", "edit/reload", "old");
+  await openKey("edit/reload");
+  await sees("#revision:visible", "3 B");
+  raftbus("set", "edit/reload", "theirs");
+  const { promise: released, resolve: release } = Promise.withResolvers();
+  await page.route(isCall, route => released.then(() => route.continue()));
+  await press("Reload");
+  await page.fill("#value", "mine");
+  release();
+  await sees("#value-note", "was not reloaded");
+  await page.unrouteAll({ behavior: "wait" });
+  assert.equal(await page.inputValue("#value"), "mine");
+  await save("mine");
+  await sees("#key-problem", "has been written");
+  await press("Reload");
+  await confirm();
+  await until("the edit is discarded", async () => await page.inputValue("#value") === "theirs");
+}
+
 export async function conflictsAndEarlierValues() {
   const lines = count => Array.from({ length: count }, (_, i) => `line ${i} of the file\n`).join("");
   raftbus("set", "edit/conflict", "old");
   await openKey("edit/conflict");
   await sees("#revision", "3 B");
+  await press("Load the history");
+  await sees("#changes summary", "old");
   raftbus("set", "edit/conflict", "theirs");
   await press("Delete …");
   await confirm();
   await sees("#key-problem", "has been written");
   assert.equal(await page.inputValue("#value"), "theirs");
+  await sees("#changes summary", "theirs");
 
   importKeys([{ key: "edit/conflict", value: lines(11_000) }]);
   await save("oops");

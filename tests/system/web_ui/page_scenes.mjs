@@ -13,6 +13,7 @@ import {
 import {
   aLinkInANewTab, aRenewedKey, aSemaphore, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes,
   prefilledNamesKeepTheirBytes, queuedLocks, savingWhatIsShown, searchingWithinThePrefix, slowAndLostReplies, typedNamesAreLiteral,
+  typingDuringAReload,
 } from "./page_naming_scenes.mjs";
 import { aLongPause, anEarlierRequest, followingARequest, playingARecording, searchingForABackslash } from "./page_request_scenes.mjs";
 
@@ -131,6 +132,7 @@ const scenes = {
     await prefilledNamesKeepTheirBytes();
     await savingWhatIsShown();
     await slowAndLostReplies();
+    await typingDuringAReload();
     await conflictsAndEarlierValues();
     await aRenewedKey();
     await aLinkInANewTab();
