@@ -155,6 +155,8 @@ class KeysView {
       } while (contains && page.next !== null && page.rows.length < 50 && Date.now() - began < SEARCH_MS);
       this.#drawPage(page, signal);
     } catch (error) {
+      // The role has lost a prefix, which must no longer be offered.
+      if (refusedWith(error, "UNAUTHORIZED") && this.#permissions.covers(prefix)) await this.#permissions.relearn().catch(() => {});
       if (signal.aborted) return;
       $("keys").replaceChildren(...refusedWith(error, "UNAUTHORIZED") ? this.#readablePrefixes() : [problem(error)]);
       patch($("keys-pager"));

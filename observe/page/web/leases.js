@@ -98,7 +98,7 @@ class LeasesView {
     for (; !signal.aborted; await delay(LEASES_EVERY_MS)) {
       if (document.hidden) continue;
       if (this.#place.lease) await refresh("lease", () => this.#lease(signal));
-      await refresh("locks", () => this.#locks(signal));
+      await refresh("locks", () => this.#permittedLocks(signal));
       await refresh("leases", () => this.#leases(signal));
     }
   }
@@ -111,6 +111,17 @@ class LeasesView {
    * @param {() => Promise<void>} action
    */
   #button(name, action) { return this.#writes ? html("button", { class: "danger", onclick: guarded(action) }, name) : ""; }
+
+  /** @param {AbortSignal} signal */
+  async #permittedLocks(signal) {
+    try {
+      return await this.#locks(signal);
+    } catch (error) {
+      if (!refusedWith(error, "UNAUTHORIZED")) throw error;
+      await this.#permissions.relearn();
+      return this.#locks(signal);
+    }
+  }
 
   /** @param {AbortSignal} signal */
   async #locks(signal) {

@@ -62,12 +62,16 @@ function logIn(reason) {
   });
 }
 
+/** Keeps only the view in the address. Its parameters name keys, which the next user of this tab must not see. */
+const forgetPlace = () => history.replaceState(null, "", location.pathname + location.hash.split("?")[0]);
+
 /** The reload removes the user's data from the page. */
 async function logOut() {
   try {
     await send("logout", { method: "POST", body: "" });
   } finally {
     sessionStorage.clear();
+    forgetPlace();
     location.reload();
   }
 }
@@ -85,6 +89,7 @@ async function obtainOffer() {
       if (refusedWith(error, 403)) borrowToken();
       if (!refusedWith(error, 401)) throw error;
     }
+    if (sessionStorage.token) forgetPlace();
     await logIn(sessionStorage.token ? "Your session has ended. Log in again." : "");
   }
 }

@@ -54,6 +54,7 @@ async function start() {
     }
   } while (await resumeSession(offer.user));
   editor?.discardAll();
+  forgetPlace();
   location.reload();  // The next user must not see this user's data.
 }
 

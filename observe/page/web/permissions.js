@@ -25,6 +25,14 @@ class UserPermissions {
     });
   }
 
+  /** Tries all prefixes again, because an admin may have changed the role. */
+  async relearn() {
+    await this.known();
+    this.prefixes = [];
+    this.#discovery = null;
+    await this.known();
+  }
+
   /**
    * Tries a name as a prefix and as a folder, also among the locks. Returns whether one of these is readable.
    * @param {string} name A label.

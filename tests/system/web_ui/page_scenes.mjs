@@ -250,6 +250,10 @@ const scenes = {
     await follow(lease, "#leases");
     await sees("#lease", /lock\/shop\/job.*shop\/svc/);
 
+    raftbus("keys", "grant", "shop", "--read", "config/", "--write", "shop/", "--replace", "--key-file", adminKey);
+    await sees("#scope-note", "shown for: config/, shop/.");
+    await sees("#locks", "No lock was found");
+
     // The refused edit is still unsaved, and outlasts the session.
     await press("Log out");
     await sees("#compare", "config/flag");
@@ -262,11 +266,12 @@ const scenes = {
     await sees("#value-note", "unsaved edit");
     assert.equal(await page.inputValue("#value"), "off");
 
-    await follow("Leases and locks");
     raftbus("keys", "revoke", "shop", "--key-file", adminKey);
     await sees("#login-reason", "session has ended");
     await chooseFile("#key-file", adminKey);
     await sees("#mode", "admin");
+    assert.equal(new URL(page.url()).hash, "#/keys");
+    await follow("Leases and locks");
     await follow("18446744073709551615", "#leases");
     await sees("#lease", "0 keys");
     await follow("Overview");
@@ -280,8 +285,10 @@ const scenes = {
     await sees("#keys", "shop/");
     await sees("#health", "impaired");
     assert.deepEqual((await samples())[0].nodes.map(({ node }) => node), [2], "n2 measured itself before the login");
+    await openKey("shop/price");
     await press("Log out");
     await sees("#login", "Choose a key file");
+    assert.equal(new URL(page.url()).hash, "#/keys");
   },
 
   async sim() {
