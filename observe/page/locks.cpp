@@ -3,8 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/program/failure.hpp"
 #include "clients/cpp/core/lock_layout.hpp"
@@ -30,7 +33,8 @@ struct LockQueue {
     auto operator<=>(const LockQueue&) const = default;
 };
 
-// Returns the queue in which the key is a contender. `lease` is 0 for a key without one.
+// Returns the queue in which the key is a contender, judged by its name alone.
+// `lease` is 0 for a key without one.
 std::optional<LockQueue> queue_of(std::string_view key, std::uint64_t lease) {
     constexpr std::size_t kSequenceDigits = 16;
     if (const std::string id = fmt::format("{:x}", lease); lease != 0 && key.ends_with("/" + id))
@@ -41,6 +45,12 @@ std::optional<LockQueue> queue_of(std::string_view key, std::uint64_t lease) {
     if (!number.starts_with('0') || number.find_first_not_of("0123456789") != std::string::npos)
         return std::nullopt;
     return LockQueue{std::string(key.substr(0, key.size() - kSequenceDigits))};
+}
+
+// An application can also end a name with 16 digits, but only a sequence number is the revision of
+// its key. A later write changes that revision, so one such key is enough to identify a queue.
+bool is_sequenced(const LockQueue& queue, const Value& item) {
+    return item[0].text() == fmt::format("{}{:016}", queue.prefix, item[2].number());
 }
 
 client::Scan first_contenders(std::string_view prefix) {
@@ -58,10 +68,12 @@ public:
             read_, Value::Map{{"prefix", prefix}, {"start", start}, {"flat", true}}, kLockLimits);
         for (const Value& row : page["rows"].list()) {
             const std::string key(row[Field::key].text());
-            if (const std::optional<LockKeys> keys = LockKeys::around(key))
+            if (const std::optional<LockKeys> keys = LockKeys::around(key)) {
                 named_[keys->lock].has_queue = true;
-            else if (!add_contender(key, row[Field::lease].number()))
+            } else {
                 named_[key].row = row;
+                note_possible_queue(key, row[Field::lease].number());
+            }
         }
         // A queue of any length appears on one page.
         const std::optional<LockKeys> keys = LockKeys::around(page["next"].text());
@@ -91,8 +103,10 @@ public:
     }
 
     Value page(const Value& next) && {
-        for (const auto& [key, lock] : named_) unless_refused([&] { add_named_lock(key, lock); });
         for (const LockQueue& queue : queues_) unless_refused([&] { read_queue(queue); });
+        const Value::List queued = std::exchange(locks_, {});
+        for (const auto& [key, lock] : named_) unless_refused([&] { add_named_lock(key, lock); });
+        locks_.append_range(queued);
         return Value::Map{{"ok", true}, {"locks", locks_}, {"next", next}, {"complete", complete_}};
     }
 
@@ -123,13 +137,11 @@ private:
         locks_.emplace_back(std::move(record));
     }
 
-    // Returns false if the key is no contender of a queue.
-    bool add_contender(std::string_view key, std::uint64_t lease) {
+    void note_possible_queue(std::string_view key, std::uint64_t lease) {
         const std::optional<LockQueue> queue = queue_of(key, lease);
-        if (!queue) return false;
+        if (!queue) return;
         if (queues_.size() < kQueuesShown) queues_.insert(*queue);
         complete_ &= queues_.contains(*queue);
-        return true;
     }
 
     void search_lease(std::uint64_t lease, std::string_view prefix) {
@@ -139,9 +151,10 @@ private:
                                                      .span = client::Prefix{prefix},
                                                      .consistency = client::Consistency::local});
         complete_ &= !reply[Field::more].is_true();
-        for (const Value& key : reply[Field::keys].list()) add_contender(key.text(), lease);
+        for (const Value& key : reply[Field::keys].list()) note_possible_queue(key.text(), lease);
     }
 
+    // If the keys are a queue, this replaces their entries among the plain locks.
     void read_queue(const LockQueue& queue) {
         client::Scan scan = first_contenders(queue.prefix);
         if (queue.of_etcd) {
@@ -150,6 +163,11 @@ private:
         }
         const Value reply = read_(scan);
         const Value::List& items = reply[Field::items].list();
+        if (!queue.of_etcd && std::ranges::none_of(items, std::bind_front(is_sequenced, queue)))
+            return;
+        std::erase_if(named_, [&](const auto& entry) {
+            return queue_of(entry.first, entry.second.row[Field::lease].number()) == queue;
+        });
         if (items.empty()) return;  // The last contender has left meanwhile.
         const Value::List rows = describe_keys(read_, items, kLockLimits);
         locks_.emplace_back(Value::Map{{"name", Blob{queue.prefix}},

@@ -261,6 +261,13 @@ export async function queuedLocks(etcdAddress) {
   await examine("registry");
 }
 
+export async function locksThatEndWithDigits() {
+  const names = ["order-0000000000000001", "order-0000000000004711", "order-0000000000004712"];
+  for (const name of names) raftbus("set", `lock/${name}`, "holder", "--ttl", "1h");
+  await follow("Leases and locks");
+  for (const name of names) await sees("#locks tr", new RegExp(`^${name}holder`));
+}
+
 /** The queue is longer than a page of keys. */
 export async function aSemaphore() {
   const rows = page.locator("#locks tr", { hasText: "builds" });

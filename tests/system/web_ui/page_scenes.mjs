@@ -11,9 +11,9 @@ import {
   binaryValues, browsing, compactedHistory, editing, keepingTheBytes, keepingTheExpiry, leasesAndLocks, longValues, openKey, save,
 } from "./page_data_scenes.mjs";
 import {
-  aLinkInANewTab, aRenewedKey, aSemaphore, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, namesWithEscapes,
-  prefilledNamesKeepTheirBytes, queuedLocks, savingWhatIsShown, searchingWithinThePrefix, slowAndLostReplies, typedNamesAreLiteral,
-  typingDuringAReload,
+  aLinkInANewTab, aRenewedKey, aSemaphore, conflictsAndEarlierValues, faultsAfterAChangeOfMembers, locksThatEndWithDigits,
+  namesWithEscapes, prefilledNamesKeepTheirBytes, queuedLocks, savingWhatIsShown, searchingWithinThePrefix, slowAndLostReplies,
+  typedNamesAreLiteral, typingDuringAReload,
 } from "./page_naming_scenes.mjs";
 import { aLongPause, anEarlierRequest, followingARequest, playingARecording, searchingForABackslash } from "./page_request_scenes.mjs";
 
@@ -140,6 +140,7 @@ const scenes = {
 
   async locks() {
     await queuedLocks(more[0]);
+    await locksThatEndWithDigits();
     await aSemaphore();
   },
 
