@@ -84,6 +84,8 @@ Value::List describe_rows(const Read& read, const std::vector<ListedRow>& rows,
 
 ListedPage list_rows(const ReadScan& read, const Value& request, const ListingLimits& limits) {
     const std::size_t depth = request[Field::prefix].text().size();
+    // Without a "/", npos + 1 is 0.
+    const std::size_t folder_size = request[Field::prefix].text().rfind('/') + 1;
     const std::string_view wanted = request["contains"].text();
     const bool flat = request["flat"].is_true() || !wanted.empty();
     const Moment deadline = steady_now() + limits.time;
@@ -98,7 +100,7 @@ ListedPage list_rows(const ReadScan& read, const Value& request, const ListingLi
             const std::string_view key = item[0].text();
             if (in_folder && key.starts_with(rows.back().name)) {
                 ++rows.back().count;
-            } else if (key.contains(wanted)) {
+            } else if (key.substr(folder_size).contains(wanted)) {
                 in_folder = false;
                 overflows = rows.size() == limits.rows;
                 if (overflows) {

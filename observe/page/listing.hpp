@@ -46,7 +46,7 @@ struct ListedPage {
 ListedPage list_rows(const ReadScan& read, const Value& request, const ListingLimits& limits);
 
 // `request` has `prefix`, and optionally `start`, `flat` (no folders) and `contains` (a search in
-// the whole name of each key; implies `flat`). The reply has `rows`, `examined` and
+// each key after the prefix's last "/"; implies `flat`). The reply has `rows`, `examined` and
 // `next`. A row is {folder, count, exact}, or {key, revision} with the details `size`, `preview`,
 // `ttl_ms` and `lease`.
 Value list_keys(const Read& read, const Value& request, const ListingLimits& limits = {});

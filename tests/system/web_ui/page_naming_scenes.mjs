@@ -89,6 +89,8 @@ export async function searchingWithinThePrefix() {
   await page.fill("#prefix", "users/u1");
   await enter("#name-part", "u19876");
   await sees("#keys-pager", "1 found");
+  await enter("#name-part", "user");
+  await sees("#keys", "No match");
 }
 
 async function pasteOverTheValue(text) {
