@@ -93,12 +93,14 @@ void certificate(Session& session) {
     issued.store(or_refuse(net::issue_certificate(authority.load(), request)),
                  SecretFile::Existing::replaced);
     session.runner.note_change();
-    const std::string option = request.hosts.empty() ? "etcdctl --" : "raftbus node --etcd-";
+    const bool of_node = !request.hosts.empty();
     print_list(session.output,
                {{"file", "use"},
-                {{issued.certificate, option + "cert"},
-                 {issued.key, option + "key"},
-                 {authority.certificate, option + (request.hosts.empty() ? "cacert" : "ca")}}});
+                {{issued.certificate,
+                  of_node ? "raftbus node --etcd-cert or --http-cert" : "etcdctl --cert"},
+                 {issued.key, of_node ? "raftbus node --etcd-key or --http-key" : "etcdctl --key"},
+                 {authority.certificate,
+                  of_node ? "raftbus node --etcd-ca, or a browser" : "etcdctl --cacert"}}});
 }
 
 }  // namespace raftbus::cli::keys

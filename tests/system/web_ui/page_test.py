@@ -90,7 +90,8 @@ class Page(unittest.TestCase):
     def test_the_login_of_a_secured_node(self):
         cluster = SecureCluster(options=["--history", "1h"])
         tls = cluster.directory / "tls"
-        cluster.cli("keys", "certificate", "web", "--host", "127.0.0.1", "--out", tls)
+        uses = cluster.cli("keys", "certificate", "web", "--host", "127.0.0.1", "--out", tls)
+        self.assertRegex(uses, r"web\.pem.*--http-cert.*\n.*web-key\.pem.*--http-key")
         for node in cluster.nodes.values():
             node.options += ["--http", node.http, "--http-cert", f"{tls}/web.pem", "--http-key", f"{tls}/web-key.pem"]
         self.enterContext(cluster)
