@@ -11,6 +11,7 @@
 #include "base/os/clock.hpp"
 #include "base/program/options.hpp"
 #include "clients/cpp/core/endpoints.hpp"
+#include "messages/protocol/field.hpp"
 
 namespace raftbus::observe::page {
 
@@ -20,6 +21,8 @@ namespace {
 
 // The number of bits in a node's mask of peers.
 constexpr std::uint64_t kCutNodesEnd = 64;
+// A survey waits for a paused node, so the pause leaves time for the commands.
+constexpr Duration kSurveyPause = 1s;
 
 }  // namespace
 
@@ -64,8 +67,11 @@ void Faults::cause(std::string_view line) {
     }
 }
 
-std::vector<std::string> Faults::active() const {
+std::vector<std::string> Faults::active() {
     const std::scoped_lock lock(mutex_);
+    if (steady_now() >= surveyed_ + kSurveyPause &&
+        std::ranges::any_of(std::views::values(injected_), &Injected::any))
+        survey_members();
     std::vector<std::string> sentences;
     for (const auto& [node, faults] : injected_) {
         if (!faults.process.empty())
@@ -85,6 +91,7 @@ std::vector<std::string> Faults::active() const {
 
 // If no node answers, the known members stay, so that they can be started again.
 void Faults::survey_members() {
+    const Moment asked = steady_now();
     std::set<std::string> endpoints(like_.endpoints().begin(), like_.endpoints().end());
     for (blocking::NodeView& member : std::views::values(members_)) {
         if (is_connectable(member.client)) endpoints.insert(member.client);
@@ -102,6 +109,19 @@ void Faults::survey_members() {
         if (members_.empty() || !failure.transient()) throw;
     }
     std::erase_if(injected_, [&](const auto& entry) { return !members_.contains(entry.first); });
+    forget_ended_faults(asked);
+    surveyed_ = steady_now();
+}
+
+// Another program, such as the launcher, can start, resume or restart a node.
+void Faults::forget_ended_faults(Moment asked) {
+    for (auto& [node, faults] : injected_) {
+        const std::optional<Value>& status = members_.at(node).status;
+        if (!status) continue;
+        faults.process = {};
+        const std::chrono::milliseconds uptime((*status)[Field::uptime_ms].number());
+        if (asked - uptime > faults.told) faults = {};
+    }
 }
 
 std::set<std::uint64_t> Faults::members_named(std::string_view list) const {
@@ -175,6 +195,7 @@ void Faults::tell(std::uint64_t node, const Injected& faults) {
     if (!error.empty())
         throw Failure(Exit::refused, fmt::format("cannot set the faults of n{}: {}", node, error));
     injected_[node] = faults;
+    injected_[node].told = steady_now();
 }
 
 }  // namespace raftbus::observe::page

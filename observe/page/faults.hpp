@@ -32,8 +32,9 @@ public:
     static bool knows(std::string_view command);
     // One of kFaultCommands. Throws Failure.
     void cause(std::string_view line);
-    // Returns a sentence for each fault that was injected and not yet undone.
-    std::vector<std::string> active() const;
+    // Returns a sentence for each fault that this object has injected and that is still in force.
+    // Throws Failure if the nodes refuse the credential.
+    std::vector<std::string> active();
 
 private:
     // The faults of one node. A restarted node has forgotten them, and is told again.
@@ -41,9 +42,14 @@ private:
         std::string_view process;   // "killed" or "paused"; empty if the node should run.
         std::uint64_t deaf_to = 0;  // A bit for each peer whose messages the node drops.
         Duration sync_delay{};
+        Moment told{};  // When the node last accepted its faults.
+
+        bool any() const { return !process.empty() || deaf_to != 0 || sync_delay.count() > 0; }
     };
 
     void survey_members();
+    // Takes the time at which the last survey began.
+    void forget_ended_faults(Moment asked);
     std::set<std::uint64_t> members_named(std::string_view list) const;
     void control(const std::string& action, std::uint64_t node);
     void cut(std::string_view groups);
@@ -51,11 +57,12 @@ private:
     // Sends a node its faults. The record changes only if the node accepts them.
     void tell(std::uint64_t node, const Injected& faults);
 
-    mutable std::mutex mutex_;
+    std::mutex mutex_;
     const blocking::Client like_;
     const Control control_;
     std::map<std::uint64_t, blocking::NodeView> members_;  // As of the last survey with an answer.
     std::map<std::uint64_t, Injected> injected_;           // Its keys are members.
+    Moment surveyed_{};                                    // When the last survey ended.
 };
 
 }  // namespace raftbus::observe::page

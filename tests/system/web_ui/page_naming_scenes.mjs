@@ -297,6 +297,14 @@ export async function faultsAfterAChangeOfMembers(launcher) {
   launch("remove", "3");
   await sees("#node-4", /follower|leader/);
   await fault("Slow its disk", "slow-disk 4", "4");
+  await fault("Kill", "kill 2", "2");
+  await sees("#injected", "n2 was killed. Each disk sync of n4");
+  launch("start", "2");
+  await sees("#injected", "Injected faults: Each disk sync of n4");
+  launch("restart", "4");
+  await page.locator("#injected").waitFor({ state: "hidden" });
+
+  await fault("Slow its disk", "slow-disk 4", "4");
   await fault("Cut off", "cut 1", "1");
   await sees("#injected", "n1 is cut off from n2, n4. n2 is cut off from n1. n4 is cut off from n1. Each disk sync of n4");
   await sees("#findings", /n1 is cut off from the leader, n[24]/);
