@@ -26,9 +26,9 @@ function* msgpackValues(buffer) {
 }
 
 // What follows a mark's text, as fact_words() in observe/trace/draw.cpp has it.
-function factsText({ protocol, client, user, subject, explanation }) {
+function factsText({ protocol, client, user, program, pid, subject, explanation }) {
   return [subject && `to ${subject}`, protocol === "internal" && "from this node", client && `from ${client}`, user && `user=${user}`,
-    protocol === "etcd" && "via etcd", explanation && `"${explanation}"`].filter(Boolean).map(word => ` ${word}`).join("");
+    protocol === "etcd" && "via etcd", program && `by ${programText({ program, pid })}`, explanation && `"${explanation}"`].filter(Boolean).map(word => ` ${word}`).join("");
 }
 
 // {events, as in a frame; gaps, as sentences}

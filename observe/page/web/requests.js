@@ -4,8 +4,16 @@
 // Each operation has its own limit, so that many reads, such as those of this UI's other views, displace no write.
 const LINES_PER_OPERATION_MAX = 50;
 
-/** @param {RaftMessage} request */
-const outcomeOf = ({ reply }) => reply ? reply.text.slice("Reply ".length) : "no reply seen";
+/**
+ * A failure repeats the request and its sender. They are left out if the request's own text has them.
+ * @param {RaftMessage} request
+ */
+function outcomeOf({ text, reply }) {
+  if (!reply) return "no reply seen";
+  const outcome = reply.text.slice("Reply ".length), sender = text.match(/.*( from .*)/)?.[1];
+  const start = outcome.indexOf(" to "), end = sender ? outcome.indexOf(sender, start) : -1;
+  return sender && start >= 0 && end >= 0 ? outcome.slice(0, start) + outcome.slice(end + sender.length) : outcome;
+}
 
 /**
  * A trace escapes the backslashes and the invisible characters of a key, but the text of a search is literal.
@@ -43,10 +51,13 @@ function requestLines(requests, search) {
  * @param {(message: RaftMessage) => void} choose
  */
 function requestRows(requests, chosen, choose) {
-  const search = control("request-search").value, lines = requestLines(requests, search);
-  if (!lines.length) return [html("li", { class: "empty" }, search ? "No request matches. The search is case-sensitive." : "There is no request yet.")];
-  return lines.map(({ message, count }) =>
+  const search = control("request-search").value, matches = requestLines(requests, search);
+  const lines = matches.length ? matches : requestLines(requests.filter(({ type, reply }) => type === "Session" && reply?.error), "");
+  const note = !search ? "There is no request yet." : !lines.length ? "No request matches. The search is case-sensitive." :
+    "No request matches. A client sends a write and its key only after it has opened a session, and these attempts have failed.";
+  const rows = lines.map(({ message, count }) =>
     listRow({ onclick: () => choose(message), "aria-current": message === chosen, class: message.reply?.error ? "failed" : undefined },
       html("time", {}, timeText(message.at)), `n${nodeOf(message.from)} `, html("b", {}, message.type),
       message.text.slice(message.type.length), count > 1 ? ` (${figure(count)} times)` : "", " → ", html("b", {}, outcomeOf(message))));
+  return matches.length ? rows : [html("li", { class: "empty" }, note), ...rows];
 }

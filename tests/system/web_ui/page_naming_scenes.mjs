@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // Scenes in which the web UI must act on, and report, exactly what it names.
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { complaints, confirm, enter, examine, fault, follow, importKeys, page, press, raftbus, sees, until } from "./page_browser.mjs";
+import {
+  complaints, confirm, endpoint, enter, examine, fault, follow, importKeys, page, press, program, raftbus, sees, until,
+} from "./page_browser.mjs";
 import { openKey, save } from "./page_data_scenes.mjs";
 
 const isWrite = request => /"op":"SET"/.test(request.postData() ?? "");
@@ -313,6 +315,11 @@ export async function faultsAfterAChangeOfMembers(launcher) {
   await follow("Raft");
   await until("the ring shows no link", async () => await page.locator("#chords line.down").count() === 3);
   await sees("#findings", "n4 is cut off from all other nodes");
+  await page.fill("#request-search", "noq/key");
+  await until("the failed session is listed", async () => {
+    assert.notEqual(spawnSync(program, ["set", "noq/key", "1", "-e", endpoint, "-t", "1s"]).status, 0);
+    return /only after it has opened a session.*Session/.test(await page.textContent("#requests"));
+  });
   await fault("Kill", "kill 4", "4");
   await sees("#findings", "n4 does not respond");
   await press("Make it the leader");

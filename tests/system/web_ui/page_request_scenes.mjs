@@ -33,6 +33,7 @@ export async function followingARequest() {
 
   const failure = page.locator("#requests .failed", { hasText: /Set path\/a.*CONDITION_FAILED.*the condition did not hold/ });
   assert(await failure.evaluate(line => line.scrollWidth <= line.clientWidth), "the whole failure is visible");
+  assert.match(await failure.textContent(), /Set path\/a.* → CONDITION_FAILED(?!.*(path\/a|127\.0))/);
 
   await page.fill("#request-search", "path/none");
   await sees("#requests", "No request matches");
@@ -106,6 +107,6 @@ export async function playingARecording() {
   assert.notEqual(await page.textContent("#clock"), end);
   await request("Set path/recorded").filter({ hasText: "revision=" }).last().click();
   await sees("#causes", WHOLE_PATH);
-  await sees("#requests [aria-current=true]", "Set path/recorded");
+  await sees("#requests [aria-current=true]", /Set path\/recorded.* by \S+\[\d+\]/);
   await press("Now");
 }
