@@ -38,20 +38,22 @@ function messageRow(message, chosen, choose, depth = 0, count = 1) {
     html("time", {}, timeText(message.at)), `${route} `, html("b", {}, message.type), count > 1 ? ` (${figure(count)} times)` : "", detailsOf(message));
 }
 
-function explanationOf(tree, isPath) {
+function explanationOf(timeline, tree, isPath) {
   const first = tree[0].message;
   if (!isPath)
     return "Each message caused the one below it; effects are indented. " +
       (first.cause ? "The cause of the first one is not shown." : "A timer, a client or a connection triggered the first message.");
-  if (tree.some(({ message }) => !message.mark))
+  const traced = tree.some(({ message }) => !message.mark);
+  if (traced && timeline.isWhole(tree))
     return "This is the path of the request, in the order of time. The lines after the reply did not delay it.";
-  return "No message of this request was traced. The nodes are traced only while the web UI is in use, and at a limited rate. " +
+  return (traced ? "This path may be incomplete. " : "No message of this request was traced. ") +
+    "The nodes are traced only while the web UI is in use, and a busy node reports only some of its messages. " +
     `\`raftbus trace around ${first.request}\` shows the messages that they remember.`;
 }
 
 function drawCauses(timeline, chosen, choose) {
   const path = chosen?.mark ? timeline.pathOf(chosen) : [], tree = path.length || !chosen ? path : timeline.treeOf(chosen);
-  show("cause-hint", ...withCode(chosen ? explanationOf(tree, path.length > 0) : "Choose a request or a message."));
+  show("cause-hint", ...withCode(chosen ? explanationOf(timeline, tree, path.length > 0) : "Choose a request or a message."));
   show("causes", ...tree.map(({ message, depth }) => messageRow(message, chosen, choose, depth)));
 }
 

@@ -179,6 +179,19 @@ class Timeline {
     return [begun, ...[...path].sort((a, b) => a.at - b.at)].map(message => ({ message, depth: message.mark ? 0 : 1 }));
   }
 
+  // Whether a result of pathOf() lacks nothing: a write has its acknowledgement, the causes of the reply lead back to the request,
+  // and no node has dropped events meanwhile. A node reports its drops up to two seconds later.
+  isWhole(path) {
+    const begun = path[0].message, { reply } = begun, has = type => path.some(({ message }) => message.type === type);
+    const voters = this.frameAt(begun.at).nodes.filter(node => node.kind !== "learner").length;
+    if (voters > 1 && has("Apply") && !has("AppendEntriesReply")) return false;
+    if (!reply || this.frames.some(({ at, not_shown }) => not_shown > 0 && at > begun.at - 1e6 && at < reply.at + 2e6)) return false;
+    const { causeOf } = this.#around(begun.at, reply.at);
+    for (let step = reply, steps = 0; step && steps < 30; step = causeOf(step), ++steps)
+      if (step.at < begun.at || !step.cause || step.cause === begun.cause) return true;
+    return false;
+  }
+
   // Its causes, the first one first; it; and its effects: [{message, depth}].
   treeOf(chosen) {
     const { near, causeOf } = this.#around(chosen.at, chosen.at), chain = [chosen];

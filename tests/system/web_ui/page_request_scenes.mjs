@@ -13,6 +13,18 @@ const untilTraced = () => until("a request is listed", async () => {
   return await request("Set path/first").count() > 0;
 });
 
+/** Runs `scene` while `change` edits each frame on its way to the page. */
+async function withFrames(change, scene) {
+  await page.route(url => url.pathname === "/events", async route => {
+    const response = await route.fetch();
+    const body = (await response.text()).replace(/^(id: .*\ndata: )(.*)/gm, (_, head, json) => head + JSON.stringify(change(JSON.parse(json))));
+    await route.fulfill({ response, body });
+  });
+  await page.waitForRequest(request => request.url().includes("/events"));
+  await scene();
+  await page.unrouteAll({ behavior: "wait" });
+}
+
 /** The key `path/early` was set before the server of the web UI started. */
 export async function anEarlierRequest() {
   await follow("Raft");
@@ -55,6 +67,27 @@ export async function followingARequest() {
   await press("Now");
 }
 
+/** Writes a new key, and returns the explanation of that request's path. */
+async function explainedPath() {
+  const key = `path/${crypto.randomUUID()}`;
+  raftbus("set", key, "v");
+  await page.fill("#request-search", key);
+  await request(`Set ${key}`).filter({ hasText: "revision=" }).last().click();
+  const explanation = await page.textContent("#cause-hint");
+  await page.fill("#request-search", "");
+  await press("Now");
+  return explanation;
+}
+
+/** The feed loses messages, or reports drops, as it does when the nodes exceed their rate limit. */
+export async function incompletePaths() {
+  await follow("Raft");
+  await until("a path is called whole", async () => (await explainedPath()).startsWith("This is the path"));
+  const without = type => frame => ({ ...frame, events: frame.events.filter(event => !event[6].startsWith(`${type} `)) });
+  for (const lose of [without("AppendEntriesReply"), without("Apply"), frame => ({ ...frame, not_shown: 1 })])
+    await withFrames(lose, async () => assert.match(await explainedPath(), /^(This path may be incomplete|No message).*raftbus trace around/));
+}
+
 export async function searchingForABackslash() {
   await follow("Raft");
   await untilTraced();
@@ -65,23 +98,17 @@ export async function searchingForABackslash() {
 }
 
 export async function aLongPause() {
-  const isFeed = url => url.pathname === "/events";
   await follow("Raft");
   await press("Pause");
   const clock = await page.textContent("#clock");
   // The frames jump ahead by two minutes, as if the pause had lasted that long.
-  await page.route(isFeed, async route => {
-    const response = await route.fetch(), text = await response.text();
-    const body = text.replace(/^data: \{"at": ?(\d+)(.*)"news": ?\[/gm, (_, at, rest) =>
-      `data: {"at":${+at + 120e6}${rest}"news":[[${+at + 120e6},"Two minutes later."]],"unused":[`);
-    await route.fulfill({ response, body });
+  await withFrames(frame => ({ ...frame, at: frame.at + 120e6, news: [[frame.at + 120e6, "Two minutes later."]] }), async () => {
+    await sees("#story", "Two minutes later");
+    assert.equal(await page.textContent("#clock"), clock);
+    await press("Play");
+    await sees("#notice", "That time is gone");
+    await sees("#now:disabled");
   });
-  await sees("#story", "Two minutes later");
-  assert.equal(await page.textContent("#clock"), clock);
-  await press("Play");
-  await sees("#notice", "That time is gone");
-  await sees("#now:disabled");
-  await page.unrouteAll({ behavior: "wait" });
 }
 
 export async function playingARecording() {

@@ -15,7 +15,9 @@ import {
   namesWithEscapes, prefilledNamesKeepTheirBytes, queuedLocks, savingWhatIsShown, searchingWithinThePrefix, slowAndLostReplies,
   typedNamesAreLiteral, typingDuringAReload,
 } from "./page_naming_scenes.mjs";
-import { aLongPause, anEarlierRequest, followingARequest, playingARecording, searchingForABackslash } from "./page_request_scenes.mjs";
+import {
+  aLongPause, anEarlierRequest, followingARequest, incompletePaths, playingARecording, searchingForABackslash,
+} from "./page_request_scenes.mjs";
 
 /** Waits until every node that responds has run long enough to have a sample for the charts. */
 const untilSampled = () => until("the nodes have taken a sample", async () =>
@@ -121,6 +123,7 @@ const scenes = {
     await anEarlierRequest();
     await followingARequest();
     await searchingForABackslash();
+    await incompletePaths();
     await playingARecording();
     await aLongPause();
   },
