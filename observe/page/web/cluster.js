@@ -20,7 +20,7 @@ class ClusterState {
   /** Whether a command such as `raftbus page` serves this page, and not a node. */
   servedByCommand = false;
   #receivedAt = Date.now();
-  /** @type {Map<number, string>} The last known web UI of each node. */
+  /** @type {Map<number, string | undefined>} The last known web UI of each member. */
   #pages = new Map();
   /** @type {((frames: Frame[], samples: Sample[]) => void)[]} */
   #listeners = [];
@@ -39,7 +39,8 @@ class ClusterState {
     this.frame = frames.at(-1) ?? this.frame;
     this.#receivedAt = Date.now();
     this.trouble = "";
-    for (const { node, page } of this.frame?.nodes ?? []) if (page) this.#pages.set(node, page);
+    const nodes = this.frame?.nodes ?? [];
+    if (nodes.length) this.#pages = new Map(nodes.map(({ node, page }) => [node, page ?? this.#pages.get(node)]));
     this.#announce(frames, samples);
   }
 

@@ -14,7 +14,7 @@ function drawVerdict({ state, sentence, findings = [], recent = [], unknown = []
   show("findings",
     ...findings.map(({ kind, text, advice }) => html("li", { "data-kind": kind }, html("b", {}, text), " ", ...advises ? withCode(addressed(advice)) : [])),
     ...unknown.map(text => html("li", { class: "hint" }, text)));
-  show("recent", ...recent.map(({ kind, text, advice, ago_ms: ago }) =>
+  show("recent", ...[...recent].sort((a, b) => a.ago_ms - b.ago_ms).map(({ kind, text, advice, ago_ms: ago }) =>
     html("li", { "data-kind": kind }, `${durationText(ago)} ago: ${text} `, ...withCode(addressed(advice)))));
 }
 

@@ -41,7 +41,7 @@ class Player {
     $("now").onclick = () => this.#follow();
     $("back").onclick = () => this.#step(-1);
     $("forward").onclick = () => this.#step(1);
-    $("speed").onchange = () => this.#go("plays", this.#at);
+    $("speed").onchange = () => this.#mode === "paused" || this.#go("plays", this.#at);
     $("slider").oninput = () => this.#ready &&
       this.#goTo(this.#timeline.begin + (this.#timeline.end - this.#timeline.begin) * +control("slider").value / +control("slider").max);
     $("filter").onchange = $("request-search").oninput = () => this.#draw();

@@ -295,9 +295,17 @@ export async function aSemaphore() {
 export async function faultsAfterAChangeOfMembers(launcher) {
   const launch = (...words) => execFileSync(launcher, words, { stdio: "pipe" });
   await follow("Overview");
+  await sees("#node-3 a", "Web UI");
   launch("add");
   launch("remove", "3");
   await sees("#node-4", /follower|leader/);
+  await page.locator("#node-3").waitFor({ state: "detached" });
+  await page.route(url => url.pathname === "/events", route => route.abort());
+  await sees("#stale", "Open n4");
+  assert.doesNotMatch(await page.textContent("#stale"), /Open n3/);
+  await page.unrouteAll({ behavior: "wait" });
+  await sees("body:not(.stale)");
+
   await fault("Slow its disk", "slow-disk 4", "4");
   await fault("Kill", "kill 2", "2");
   await sees("#injected", "n2 was killed. Each disk sync of n4");

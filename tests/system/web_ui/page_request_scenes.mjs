@@ -97,10 +97,24 @@ export async function searchingForABackslash() {
   await page.fill("#request-search", "");
 }
 
+export async function manyRecentProblems() {
+  const recent = Array.from({ length: 40 }, (_, i) => ({ kind: "stall", node: 1, text: `Problem ${i}.`, advice: "", ago_ms: 1000 * (i * 7 % 40 + 1) }));
+  await follow("Overview");
+  await withFrames(frame => ({ ...frame, diagnosis: { state: "healthy", sentence: "Healthy.", findings: [], recent } }), async () => {
+    await sees("#recent", "Problem 39");
+    const ages = (await page.locator("#recent li").allTextContents()).map(text => parseInt(text));
+    assert.deepEqual(ages, ages.toSorted((a, b) => a - b));
+    assert((await page.locator("#recent").boundingBox()).height < 100, "the list leaves room for the actions");
+  });
+}
+
 export async function aLongPause() {
   await follow("Raft");
   await press("Pause");
   const clock = await page.textContent("#clock");
+  await page.selectOption("#speed", "0.001");
+  assert.equal(await page.textContent("#play"), "Play");
+  await page.selectOption("#speed", "1");
   // The frames jump ahead by two minutes, as if the pause had lasted that long.
   await withFrames(frame => ({ ...frame, at: frame.at + 120e6, news: [[frame.at + 120e6, "Two minutes later."]] }), async () => {
     await sees("#story", "Two minutes later");

@@ -16,7 +16,7 @@ import {
   typedNamesAreLiteral, typingDuringAReload,
 } from "./page_naming_scenes.mjs";
 import {
-  aLongPause, anEarlierRequest, followingARequest, incompletePaths, playingARecording, searchingForABackslash,
+  aLongPause, anEarlierRequest, followingARequest, incompletePaths, manyRecentProblems, playingARecording, searchingForABackslash,
 } from "./page_request_scenes.mjs";
 
 /** Waits until every node that responds has run long enough to have a sample for the charts. */
@@ -125,6 +125,7 @@ const scenes = {
     await searchingForABackslash();
     await incompletePaths();
     await playingARecording();
+    await manyRecentProblems();
     await aLongPause();
   },
 
