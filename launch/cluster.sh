@@ -185,10 +185,12 @@ cmd_resume() {
 }
 
 cmd_page() {
+    [[ ${1:-0} =~ ^[0-9]+$ ]] || fail_usage "page takes a port number, not '$1'"
     need_cluster
     need_program
     refresh_members
-    RAFTBUS_HOME=$home exec "$bin" page -e "$(endpoints)" --write --control "$top/launch/cluster.sh"
+    RAFTBUS_HOME=$home exec "$bin" page -e "$(endpoints)" ${1:+--http "127.0.0.1:$1"} \
+        --write --control "$top/launch/cluster.sh"
 }
 
 cmd_logs() {
@@ -303,8 +305,8 @@ main() {
     fi
     case $command in
     up) cmd_up "$@" ;;
-    down | status | page | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
-    add) no_more add 1 "$@" && cmd_add "$@" ;;
+    down | status | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
+    add | page) no_more "$command" 1 "$@" && "cmd_$command" "$@" ;;
     kill | stop | start | restart | pause | resume | remove)
         no_more "$command" 1 "$@"
         choose_node "$command" "$@"

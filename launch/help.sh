@@ -36,7 +36,7 @@ usage: launch/cluster.sh COMMAND      (COMMAND --help explains a command)
   pause NODE      freeze a node, as if it hung; resume NODE continues it
   add [NODE]      add a member; remove NODE removes one
   logs NODE [-f]  show the end of a node's log, or follow it
-  page            serve the web UI, with controls for writes and faults
+  page [PORT]     serve the web UI, with controls for writes and faults
   wipe            delete the data and logs of a stopped cluster
 
 NODE is an ID such as 2 or n2, or the word leader.
@@ -175,9 +175,10 @@ END
 
 help_page() {
     cat <<'END'
-usage: launch/cluster.sh page
+usage: launch/cluster.sh page [PORT]
 
 Serves the web UI until Ctrl-C, with controls for writes and fault injection.
+It listens on PORT of 127.0.0.1, or on a free port.
 END
 }
 

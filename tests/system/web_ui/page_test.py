@@ -75,7 +75,9 @@ class Page(unittest.TestCase):
 
     def test_the_launcher_and_a_node_under_load(self):
         port, environment = self.launch()
-        controls, link = self.serve(LAUNCHER, "page", env=environment)
+        page_port = free_ports(1)
+        controls, link = self.serve(LAUNCHER, "page", str(page_port), env=environment)
+        self.assertIn(f"//127.0.0.1:{page_port}/", link)
         self.play("node", f"http://127.0.0.1:{port + 2}/", f":{port}", link, str(controls.pid))
 
     def test_requests_are_followed_and_actions_hit_what_they_name(self):
