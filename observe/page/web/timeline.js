@@ -41,6 +41,10 @@ function applyMessage(nodes, message) {
     case "Apply": return raise("commit", batches().at(-1)?.last);
     case "Applied": return ["applied", "commit"].forEach(name => raise(name, +fieldOf(message, "index")));
     case "Appended": return raise("durable", node.writing?.[fieldOf(message, "request")]);
+    case "Reconfigured": {
+      const removed = message.text.match(/ removed=\[(.*?)\]/)?.[1].split(", ") ?? [];
+      return nodes.splice(0, nodes.length, ...nodes.filter(each => !removed.includes(`n${each.node}`)));
+    }
     case "PeerLost": {
       const peer = nodes.find(each => each.node === +fieldOf(message, "peer"));
       if (peer && peer.role !== "down") peer.role = "silent";

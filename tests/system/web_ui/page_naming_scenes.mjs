@@ -2,9 +2,10 @@
 // Scenes in which the web UI must act on, and report, exactly what it names.
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
 import {
-  complaints, confirm, endpoint, enter, examine, fault, follow, importKeys, page, press, program, raftbus, sees, until,
+  chooseFile, complaints, confirm, endpoint, enter, examine, fault, follow, importKeys, page, press, program, raftbus, sees, startRaftbus, until,
 } from "./page_browser.mjs";
 import { openKey, save } from "./page_data_scenes.mjs";
 
@@ -297,7 +298,22 @@ export async function faultsAfterAChangeOfMembers(launcher) {
   await follow("Overview");
   await sees("#node-3 a", "Web UI");
   launch("add");
-  launch("remove", "3");
+  const recorder = startRaftbus("trace", "record", "--heartbeats", "-w", "removal.rbt"), ended = once(recorder, "exit");
+  const untilRecorded = text => until(`${text} is recorded`, () => existsSync("removal.rbt") && readFileSync("removal.rbt").includes(text));
+  try {
+    await untilRecorded("Heartbeat ");
+    launch("remove", "3");
+    await untilRecorded("removed=[n3]");
+  } finally {
+    recorder.kill("SIGINT");
+  }
+  await ended;
+  await follow("Raft");
+  await chooseFile("#file", "removal.rbt");
+  await sees("#sentence", "removal.rbt");
+  assert.deepEqual(await page.locator("#logs b").allTextContents(), ["n1", "n2", "n4"]);
+  await press("Now");
+  await follow("Overview");
   await sees("#node-4", /follower|leader/);
   await page.locator("#node-3").waitFor({ state: "detached" });
   await page.route(url => url.pathname === "/events", route => route.abort());
