@@ -32,9 +32,12 @@ Duration longest_election_timeout(const Value& status) {
     return {};
 }
 
-std::string why_unused(const Link& link) {
+// A link with a stale name connects again and again, so a call can end between two statuses.
+std::string why_unused(Link& link) {
     if (link.refusal()) return link.refusal()->message;
-    if (link.status().empty()) return "the node has not reported its status";
+    if (link.status().empty())
+        return "the node has not reported its status" +
+               (link.tried() ? "; before that: " + link.trouble().reason : "");
     return cluster_id_in(link.status()).empty() ? "the node has not joined a cluster yet"
                                                 : "the node belongs to another cluster";
 }

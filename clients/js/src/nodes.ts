@@ -149,9 +149,11 @@ export class Nodes {
     return link.status.cluster === this.timeline.cluster;
   }
 
-  #troubleOf({ up, trouble, status, refusal }: Link): string {
+  #troubleOf({ up, tried, trouble, status, refusal }: Link): string {
     const { cluster } = this.timeline;
     if (!up) return trouble;
+    // A link with a stale name keeps reconnecting, so a call can end between two statuses.
+    if (tried && !status.cluster && !refusal) return `the node has not reported its status; before that: ${trouble}`;
     if (!status.cluster || !cluster) return refusal?.message ?? "waiting for the nodes' status";
     if (!hasId(status)) return "it has not joined a cluster yet";
     return `it belongs to another cluster, ${status.cluster}, and this client uses ${cluster}`;

@@ -150,6 +150,8 @@ class Nodes:
     def _trouble_of(self, link: Link) -> str:
         if not link.up:
             return link.trouble
+        if link.tried and not link.status and not link.refusal:  # A link with a stale name keeps reconnecting.
+            return f"the node has not reported its status; before that: {link.trouble}"
         if not link.status or not self.timeline.cluster:
             return str(link.refusal.get("message", "waiting for the nodes' status"))
         if not has_id(link.status):
