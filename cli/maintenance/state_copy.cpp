@@ -143,10 +143,9 @@ void refuse_ambiguous(const std::string& time, bool by_zone, const std::set<LogI
 
 }  // namespace
 
-const OptionSpec kTmpOption{
-    .name = "tmp",
-    .value = "DIR",
-    .help = "directory for the unpacked state while the command runs (default TMPDIR, or /tmp)"};
+const OptionSpec kTmpOption{.name = "tmp",
+                            .value = "DIR",
+                            .help = "directory for temporary files (default TMPDIR, or /tmp)"};
 
 StateCopy::StateCopy(Session& session)
     : scratch_(std::make_unique<ScratchDirectory>("raftbus", temporary_parent(session.options))),

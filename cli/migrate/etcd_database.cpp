@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // Reads etcd's own files for an import: a snapshot, member/snap/db, or a data directory.
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 
-#include "base/os/posix_calls.hpp"
 #include "base/program/failure.hpp"
 #include "base/program/files.hpp"
 #include "base/program/input/file_kind.hpp"
@@ -16,7 +12,9 @@
 #include "base/program/progress.hpp"
 #include "base/types.hpp"
 #include "cli/migrate/dumps.hpp"
+#include "cli/migrate/spool.hpp"
 #include "etcd/switch/etcd_directory.hpp"
+#include "storage/disk/disk.hpp"
 
 namespace raftbus::cli::moving {
 namespace {
@@ -24,22 +22,13 @@ namespace {
 // A database is read out of order, so one that arrives through a pipe is copied to a file first.
 std::unique_ptr<etcd::takeover::EtcdDatabase> open_copy(Input& input,
                                                         const std::string& directory) {
-    std::string path = directory + "/raftbus-import-XXXXXX";
-    const posix::Fd file(::mkostemp(path.data(), O_CLOEXEC));
-    const auto fail = [&](int error) {
-        posix::fail("cannot write a temporary file in", directory, error);
-    };
-    if (!file) fail(errno);
-    ::unlink(path.c_str());
-    for (std::uint64_t offset = 0; !input.peek().empty();) {
-        const std::string_view piece = input.peek();
-        if (const int error = posix::write_all(file.get(), offset, {posix::to_iovec(piece)}))
-            fail(error);
-        offset += piece.size();
+    Spool copy(directory);
+    for (std::string_view piece = input.peek(); !piece.empty(); piece = input.peek()) {
+        copy.add(piece);
         input.skip(piece.size());
     }
-    return std::make_unique<etcd::takeover::EtcdDatabase>(
-        fmt::format("/proc/self/fd/{}", file.get()), input.name());
+    copy.rewind();
+    return std::make_unique<etcd::takeover::EtcdDatabase>(copy.path(), input.name());
 }
 
 // A database in its data directory is complete only if the WAL has no further writes.

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <cerrno>
-#include <csignal>
 #include <optional>
 
 #include "base/program/files.hpp"
@@ -13,10 +12,13 @@
 #include "base/program/whole_file.hpp"
 #include "cli/maintenance/backup_fetch.hpp"
 #include "cli/maintenance/state_copy.hpp"
+#include "cli/migrate/spool.hpp"
 #include "cli/verb.hpp"
 
 namespace raftbus::cli {
 namespace {
+
+constexpr std::size_t kPieceBytes = 64 << 10;
 
 using WriteText = std::function<void(std::string_view)>;
 
@@ -35,7 +37,6 @@ public:
     explicit ExportLines(WriteText write) : write_(std::move(write)) {}
 
     void add(const StateView::Key& one) {
-        constexpr std::size_t kPieceBytes = 64 << 10;
         if (keys_ > 0) piece_ += to_json(std::move(newest_)) + '\n';
         if (piece_.size() >= kPieceBytes) write_(std::exchange(piece_, {}));
         newest_ = fields_of_key(one);
@@ -80,29 +81,16 @@ std::uint64_t export_keys(Session& session, ExportLines& lines) {
     return revision ? *revision : export_copy(StateCopy::fetched(session), prefix, lines);
 }
 
-struct ClosedPipe : Failure {
-    using Failure::Failure;
-};
-
 void write_to_stdout(const Output& output, std::string_view text) {
     errno = 0;
-    if (output.out << text << std::flush) return;
-    if (errno == EPIPE) throw ClosedPipe(Exit::refused, with_reason("cannot write the output"));
-    throw Failure(Exit::refused, with_reason("cannot write the output"));
+    if (!(output.out << text << std::flush))
+        throw Failure(Exit::refused, with_reason("cannot write the output"));
 }
 
-// A closed pipe ends the process as usual, but only after the node's view has been closed.
-std::uint64_t export_until_pipe_closes(Session& session, ExportLines& lines) {
-    survive_closed_pipes(true);
-    try {
-        const std::uint64_t revision = export_keys(session, lines);
-        survive_closed_pipes(false);
-        return revision;
-    } catch (const ClosedPipe&) {
-        survive_closed_pipes(false);
-        std::raise(SIGPIPE);
-        throw;
-    }
+void write_spooled(moving::Spool& spool, const WriteText& write) {
+    spool.rewind();
+    std::string piece(kPieceBytes, '\0');
+    while (const std::size_t size = spool.read(piece)) write({piece.data(), size});
 }
 
 Exit run_export(Session& session) {
@@ -114,13 +102,19 @@ Exit run_export(Session& session) {
     }
     std::optional<WholeFile> file;
     if (path != "-") file.emplace(path, session.options.on("force"));
-    ExportLines lines([&](std::string_view text) {
+    const WriteText write = [&](std::string_view text) {
         if (!file) return write_to_stdout(session.output, text);
         throw_if_interrupted();
         file->add(text);
-    });
-    const std::uint64_t revision = export_until_pipe_closes(session, lines);
+    };
+    // The reader of a stream may pause for any time, but the node's view holds disk space and ends.
+    std::optional<moving::Spool> spool;
+    if (is_stream(path) && !session.options.given("backup"))
+        spool.emplace(moving::spool_directory(session.options));
+    ExportLines lines([&](std::string_view text) { spool ? spool->add(text) : write(text); });
+    const std::uint64_t revision = export_keys(session, lines);
     const std::uint64_t keys = lines.finish();
+    if (spool) write_spooled(*spool, write);
     if (file) file->finish();
     session.output.note(fmt::format("exported {} keys as of revision {}", keys, revision));
     return Exit::done;

@@ -2,16 +2,13 @@
 #include "cli/migrate/intake.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 
+#include "base/check.hpp"
 #include "base/crc32c.hpp"
 #include "base/os/clock.hpp"
-#include "base/os/this_process.hpp"
 #include "base/program/failure.hpp"
-#include "base/program/files.hpp"
 #include "base/program/interrupt.hpp"
 #include "base/program/json.hpp"
 #include "base/program/progress.hpp"
@@ -44,16 +41,11 @@ std::optional<std::uint64_t> ttl_now_ms(const Pair& pair) {
 
 Intake::Intake(const Options& options)
     : prefix_(options.text("prefix")),
-      directory_(options.text("tmp", environment_variable("TMPDIR").value_or("/tmp"))),
+      directory_(spool_directory(options)),
       key_bytes_max_(options.bytes("key-bytes-max").value_or(4 << 10)),
       value_bytes_max_(options.bytes("value-bytes-max").value_or(1 << 20)) {
     if (const auto ttl = options.duration("ephemeral-ttl", std::chrono::seconds(1)))
         ephemeral_ttl_ms_ = static_cast<std::uint64_t>((ttl->count() + 999) / 1000);
-    std::string path = directory_ + "/raftbus-import-XXXXXX";
-    const int file = ::mkstemp(path.data());
-    if (file >= 0) spool_.reset(::fdopen(file, "w+b"));
-    if (!spool_) throw_no_room();
-    ::unlink(path.c_str());
     if (!options.text("report").empty()) report_.emplace(options.text("report"), /*replaces=*/true);
 }
 
@@ -119,7 +111,7 @@ void Intake::lose_other(std::string_view name, std::string_view reason) {
 }
 
 void Intake::close(Plan& plan) {
-    if (std::fflush(spool_.get()) != 0) throw_no_room();
+    spool_.rewind();
     if (report_) report_->finish();
     plan.losses = losses_;
     for (const std::string& doubt : doubts_)
@@ -135,11 +127,10 @@ void Intake::close(Plan& plan) {
 
 void Intake::each(const std::function<void(Pair&, std::uint64_t)>& visit) {
     const auto get = [&](void* into, std::size_t size) {
-        if (std::fread(into, 1, size, spool_.get()) != size)
-            throw Failure(Exit::refused, with_reason("cannot read a file in " + directory_),
-                          "repeat the command, with another directory as --tmp");
+        const std::size_t read = spool_.read({static_cast<char*>(into), size});
+        CHECK(read == size, "the spool has every key that was taken");
     };
-    std::rewind(spool_.get());
+    spool_.rewind();
     Pair pair;
     for (std::uint64_t position = 1; position <= keys_; ++position) {
         SpoolHead head{};
@@ -160,13 +151,7 @@ std::string Intake::name() const {
 
 void Intake::put(std::string_view bytes) {
     checksum_ = crc32c(bytes, checksum_);
-    if (std::fwrite(bytes.data(), 1, bytes.size(), spool_.get()) != bytes.size()) throw_no_room();
-}
-
-void Intake::throw_no_room() const {
-    throw Failure(Exit::refused, with_reason("cannot write a temporary file in " + directory_),
-                  "the keys are kept there until all are checked; name another directory with "
-                  "--tmp");
+    spool_.add(bytes);
 }
 
 }  // namespace raftbus::cli::moving

@@ -8,8 +8,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstdio>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -19,6 +17,7 @@
 #include "base/program/options.hpp"
 #include "base/program/whole_file.hpp"
 #include "cli/migrate/plan.hpp"
+#include "cli/migrate/spool.hpp"
 
 namespace raftbus::cli::moving {
 
@@ -81,18 +80,14 @@ public:
     bool is_sorted() const { return is_sorted_; }
 
 private:
-    struct Close {
-        void operator()(std::FILE* file) const { std::fclose(file); }
-    };
     void put(std::string_view bytes);
-    [[noreturn]] void throw_no_room() const;
 
     const std::string prefix_;
     const std::string directory_;
     const std::uint64_t key_bytes_max_;
     const std::uint64_t value_bytes_max_;
     std::uint64_t ephemeral_ttl_ms_ = 0;  // 0: such keys are left out
-    std::unique_ptr<std::FILE, Close> spool_;
+    Spool spool_{directory_};
     std::optional<WholeFile> report_;
     std::uint64_t revision_ = 0;
     std::uint64_t keys_ = 0;

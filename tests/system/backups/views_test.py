@@ -17,7 +17,7 @@ def checkpoints(cluster: Cluster) -> list[str]:
 
 
 class Exports(WithClusters):
-    def test_an_export_equals_that_of_a_backup_and_needs_no_temporary_directory(self) -> None:
+    def test_an_export_equals_that_of_a_backup_and_only_a_stream_needs_a_temporary_file(self) -> None:
         cluster = self.cluster()
         lease = self.done(cluster, "LEASE", ttl_ms=HOUR_MS)["lease"]
         lifetimes = [{}, {"lease": lease}, {"ttl_ms": HOUR_MS}]
@@ -32,26 +32,28 @@ class Exports(WithClusters):
             return [line | {"ttl_ms": round(line.get("ttl_ms", 0) / HOUR_MS)} for line in lines]
 
         for prefix, keys in ("", 9_000), ("1/", 4_500), ("0/8998", 1), ("2", 0):
-            live = exported("--prefix", prefix, "--tmp", self.home / "missing")
+            live = exported("--prefix", prefix)
             self.assertEqual(len(live), keys)
             self.assertTrue(live == exported("--prefix", prefix, "--backup", self.file), prefix)
+        missing = "--tmp", self.home / "missing"
+        self.cli(cluster, "export", self.home / "keys.jsonl", *missing)
+        self.assertIn("--tmp", self.cli(cluster, "export", *missing, exits=2).stderr)
 
-    def test_a_blocked_export_delays_no_other_one_and_a_closed_pipe_ends_its_view(self) -> None:
+    def test_an_export_whose_reader_pauses_no_longer_needs_the_node(self) -> None:
         cluster = self.cluster()
         for number in range(8):
             self.done(cluster, "SET", key=f"k/{number}", value="v" * 500_000)
         with subprocess.Popen(self.command(cluster, "export"), stdout=subprocess.PIPE) as blocked:
             assert blocked.stdout
             blocked.stdout.read(1)
+            eventually(lambda: not checkpoints(cluster), "the view is closed")
             self.done(cluster, "DELETE", key="k/7")
             self.assertEqual(len(self.cli(cluster, "export").stdout.splitlines()), 7)
             self.assertEqual(len(blocked.stdout.readlines()), 8)
         with subprocess.Popen(self.command(cluster, "export"), stdout=subprocess.PIPE) as cut:
             assert cut.stdout
             cut.stdout.read(1)
-            self.assertTrue(checkpoints(cluster))
         self.assertEqual((blocked.returncode, cut.returncode), (0, -signal.SIGPIPE))
-        eventually(lambda: not checkpoints(cluster), "all views are closed")
 
     def test_a_piece_can_be_repeated_until_its_view_is_closed(self) -> None:
         cluster = self.cluster()
