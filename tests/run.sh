@@ -29,7 +29,7 @@ PATTERN is a regular expression for the name of a test, a class, a file or a fol
   tests/run.sh failover_test.AllDie
   tests/run.sh sanitizers restart_test
 
-Ends with the skipped tests, and with a command for each failure that repeats it. The exit code is
+Ends with the skipped tests, each failure's cause, and a command that repeats it. The exit code is
 1 if anything failed. Leaves no node or file behind. tests/soak.sh has the long tests.
   CI=true               also fails for a skip that tests/ctest/expected_skips.txt does not list
   CTEST_PARALLEL_LEVEL  the number of tests that run at a time (two for each CPU, plus one)
@@ -150,6 +150,7 @@ report() {
         failed=true
     fi
     if [[ -s $scratch/repeat ]]; then
+        awk -f tests/ctest/causes.awk "$scratch/output"
         echo "These commands repeat the failed tests:"
         cat "$scratch/repeat"
     fi

@@ -61,6 +61,12 @@ run_tests() { env -i PATH="${PATH//$BATS_LIBEXEC:/}" CI="${ci:-}" RAFTBUS_BIN=/b
     says "on purpose" "1 tests failed out of 1"
 }
 
+@test "the last lines have the cause of each failure" {
+    run -1 run_tests system bats
+    output=$(tail -n 15 <<<"$output")
+    says $'sample_test has failed:\n    FAIL: test_fails' "AssertionError: on purpose" $'sample.bats has failed:\n    not ok 2 another'
+}
+
 @test "a test about timing runs by itself, with the product's timeouts" {
     run -0 run_tests sample_test.timing
     grep -q 'test_hurries.* ok$' build/Testing/Temporary/LastTest.log
