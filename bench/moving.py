@@ -1,66 +1,100 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: MPL-2.0
-"""`raftbus import` and `raftbus mirror` against the top SET rate of `raftbus bench`: keys a second, and
-the processor time for each key. Each row has three new nodes; keys have 16 bytes, values 64.
+"""Measures the commands that work on a whole store, with a number of keys and with a tenth of that number.
 
-usage: bench/moving.py [KEYS]
+The figures are the CPU seconds of the command and of all nodes; each cluster has three. Linear work grows by a factor
+of ten. TMPDIR needs ten times the data size.
 """
 
+import argparse
+import base64
+import contextlib
 import os
 import pathlib
 import resource
 import subprocess
-import sys
-import time
+import tempfile
+from collections.abc import Iterator
+from typing import Any
 
-import measuring  # noqa: F401
-from harness.cluster import PROGRAM, Cluster
-
-KEYS = int(sys.argv[1]) if len(sys.argv) > 1 else 1_000_000
-
-
-def seconds_of_nodes(cluster):
-    stats = (pathlib.Path(f"/proc/{node.process.pid}/stat").read_text() for node in cluster.nodes.values())
-    ticks = sum(int(field) for stat in stats for field in stat.rpartition(")")[2].split()[11:13])
-    return ticks / os.sysconf("SC_CLK_TCK")
+from measuring import PROGRAM, cpu_seconds, markdown
+from harness.cluster import Cluster  # type: ignore
 
 
-def seconds_of_commands():
-    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+class Run:
+    """Runs commands of one program. A command is charged for the nodes of all clusters that are running."""
+
+    def __init__(self, program: str) -> None:
+        self.program = program
+        self.seconds: dict[str, float] = {}  # By the name of the step.
+        self._pids: set[int] = set()
+
+    @contextlib.contextmanager
+    def cluster(self) -> Iterator[str]:
+        """Yields the endpoint of a new cluster's leader."""
+        cluster: Any = Cluster()
+        for node in cluster.nodes.values():
+            node.program = self.program
+        with cluster:
+            leader = cluster.node(cluster.wait_until_ready())
+            pids = {node.process.pid for node in cluster.nodes.values()}
+            self._pids |= pids
+            yield leader.client
+            self._pids -= pids
+
+    def step(self, name: str, endpoint: str, *words: object) -> None:
+        before = self._used()
+        subprocess.run([self.program, *map(str, words), "-e", endpoint, "-t", "10m"], check=True, stdout=subprocess.DEVNULL)
+        self.seconds[name] = self._used() - before
+
+    def _used(self) -> float:
+        return cpu_seconds(*self._pids) + sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
 
-def leader_of(cluster):
-    return cluster.node(cluster.wait_until_ready()).client
+def write_dump(path: pathlib.Path, keys: int, value_bytes: int) -> None:
+    with path.open("w") as dump:
+        for number in range(keys):
+            value = base64.b64encode(os.urandom(value_bytes)).decode()[:value_bytes]
+            print(f'{{"key": "{number:016}", "value": "{value}"}}', file=dump)
 
 
-def row(name, cluster, *words, top=None):
-    """Runs a command that writes KEYS keys to the cluster, and returns its rate."""
-    command = [PROGRAM, *map(str, words), "-e", leader_of(cluster), "-t", "60s"]
-    nodes, client, began = seconds_of_nodes(cluster), seconds_of_commands(), time.monotonic()
-    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
-    rate = KEYS / (time.monotonic() - began)
-    print(f"| {name} | {rate:,.0f} | {rate / (top or rate):.2f} "
-          f"| {(seconds_of_commands() - client) / KEYS * 1e6:.1f} "
-          f"| {(seconds_of_nodes(cluster) - nodes) / KEYS * 1e6:.1f} |", flush=True)
-    return rate
+def measure(program: str, keys: int, value_bytes: int) -> dict[str, float]:
+    run = Run(program)
+    with tempfile.TemporaryDirectory() as directory:
+        dump, backup = pathlib.Path(directory, "keys.jsonl"), pathlib.Path(directory, "backup")
+        write_dump(dump, keys, value_bytes)
+        with run.cluster() as source:
+            run.step("import", source, "import", dump)
+            run.step("import --dry-run, of keys that exist", source, "import", dump, "--dry-run")
+            run.step("count", source, "count")
+            run.step("scan", source, "scan")
+            run.step("backup", source, "backup", backup)
+            run.step("export", source, "export", dump, "--force")
+            run.step("export of ten keys", source, "export", "--prefix", 15 * "0")
+            with run.cluster() as target:
+                run.step("mirror --once", target, "mirror", "--once", source)
+                run.step("mirror --once --replace, of equal keys", target, "mirror", "--once", "--replace", source)
+            run.step("delete --all", source, "delete", "--all")
+        with run.cluster() as target:
+            run.step("restore", target, "restore", backup)
+    return run.seconds
 
 
-def main():
-    print("| | keys a second | of the top SET rate | µs a key: command | three nodes |")
-    print("| --- | --- | --- | --- | --- |")
-    with Cluster() as cluster:
-        top = row("`bench --in-flight 1024`", cluster, "bench", "--in-flight=1024", "--warm-up=0",
-                  f"--count={KEYS}", f"--keys={KEYS}", "--keep")
-    with Cluster() as source:
-        file = source.directory / "lines"
-        with file.open("w") as lines:
-            for key in range(KEYS):
-                print(f'{{"key": "{key:016}", "value": "{os.urandom(32).hex()}"}}', file=lines)
-        row("`import`", source, "import", file, top=top)
-        with Cluster() as cluster:
-            row("`import --if-absent`", cluster, "import", "--if-absent", file, top=top)
-        with Cluster() as cluster:
-            row("`mirror --once`", cluster, "mirror", "--once", leader_of(source), top=top)
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--keys", type=int, default=1_000_000, help="default %(default)s")
+    parser.add_argument("--value-bytes", type=int, default=100, help="default %(default)s")
+    parser.add_argument("--beside", metavar="PROGRAM", help="also measure this build of raftbus, with all keys")
+    options = parser.parse_args()
+    tenth, whole = (measure(PROGRAM, keys, options.value_bytes) for keys in (options.keys // 10, options.keys))
+    columns = [f"{options.keys // 10:,} keys", f"{options.keys:,} keys", "Growth"]
+    rows: dict[str, list[str | float | None]] = {
+        step: [step, tenth[step], whole[step], whole[step] / tenth[step]] for step in whole}
+    if options.beside:
+        columns += ["Other build", "Ratio"]
+        for step, other in measure(options.beside, options.keys, options.value_bytes).items():
+            rows[step] += [other, whole[step] / other]
+    print(markdown(["Command"], columns, rows.values()))
 
 
 if __name__ == "__main__":
