@@ -21,7 +21,7 @@ from observability.metrics_test import figure, get, with_http
 
 SECONDS = float(os.environ.get("RAFTBUS_WHOLE_NODE_SECONDS", 0))
 ROUNDS_MIN = 3
-KEYS = 600
+KEYS = 400
 
 
 def value(number):
@@ -32,8 +32,9 @@ class WholeNode(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(with_http(EtcdCluster(options=["--election-timeout", "3s-6s"])))
         with self.cluster.client(1) as client:
-            replies = client.ask_all(("SET", {"key": f"cold/{n}", "value": value(n), "timeout_ms": 25_000})
-                                     for n in range(KEYS))
+            # A list fills the cache, so the keys that must be read from the disk have their own prefix.
+            replies = client.ask_all(("SET", {"key": f"{prefix}/{n}", "value": value(n), "timeout_ms": 25_000})
+                                     for prefix in ("cold", "listed") for n in range(KEYS))
         self.assertTrue(all(reply["ok"] for reply in replies))
 
     def read_from_disk(self, node, number):
@@ -56,7 +57,7 @@ class WholeNode(unittest.TestCase):
         self.assertEqual(events[0]["kv"]["value"], value(number))
 
     def list_through_grpc(self, node, _):
-        listed = etcdctl(node.etcd, "get", "--prefix", "--keys-only", "--consistency", "s", "cold/")
+        listed = etcdctl(node.etcd, "get", "--prefix", "--keys-only", "--consistency", "s", "listed/")
         self.assertEqual(len(listed.split()), KEYS)
 
     def use_http(self, node, _):
