@@ -39,6 +39,11 @@ Failure not_served(const StateJudged& judged) {
             .reason = Incident::Reason::state_wrong};
 }
 
+// The decoder should have refused whatever the log cannot hold, but no request may stop a node.
+Failure unfit_for_log(const std::string& fault) {
+    return {ErrorCode::bad_request, "the log cannot hold this write: " + fault};
+}
+
 // What a request counts against the limit: its id is stored a second time, and a lease may take one
 // byte in a RENEW, but is stored several times and has its own part of the reply. A sorted
 // scan holds keys between its turns.
@@ -124,47 +129,61 @@ void Gateway::start() {
 // ---- requests
 
 void Gateway::on(const ClientRequests& requests, const Envelope&) {
-    for (const ClientFrame& frame : requests.frames) take(frame, next_request());
-}
-
-// Refuses the request at once, or takes it in flight. `held_until`: its deadline, if it has waited
-// at the gate.
-void Gateway::take(const ClientFrame& frame, RequestId name, std::optional<Moment> held_until) {
-    if (frame.fault == ClientFault::answered) return replies_.trace_answered(frame, name);
-    const client::Decoded decoded = frame.body
-                                        ? client::decode_request(frame.body->view(), limits_)
-                                        : client::Decoded{{}, client::not_whole(frame.fault)};
-    if (!decoded.sender.program.empty()) context_.name_client(frame.route.view(), decoded.sender);
-    const ArrivedRequest arrived{frame, decoded, name};
-    if (!held_until && context_.traced()) replies_.marks().arrived(arrived);
-    if (!frame.body) return replies_.refuse(arrived, std::get<Failure>(decoded.outcome));
-    watches_.heard(frame.route.view());
-    const Moment deadline = held_until ? *held_until : deadline_of(decoded);
-    auth::Caller caller;
-    if (access_.concerns(frame) && !stopping()) {
-        const auto passed = access_.pass({arrived, deadline, held_until.has_value()});
-        if (!passed) return;
-        caller = *passed;
+    for (const ClientFrame& frame : requests.frames) {
+        if (frame.body && frame.fault != ClientFault::answered)
+            take(frame, next_request());
+        else
+            end_faulty(frame, next_request());
     }
-    if (const auto* failure = std::get_if<Failure>(&decoded.outcome))
-        return replies_.refuse(arrived, *failure);
-    const auto& request = std::get<client::Request>(decoded.outcome);
-    const bool waits = awaits_version(request);
-    if (const std::optional<Failure> failure = refusal_of(frame, decoded, waits))
-        return replies_.refuse(arrived, *failure);
-    const RequestKey key = admit(arrived, deadline, caller);
-    if (!waits) return begin(key, request, caller);
-    in_flight_.keys(key).describe(request.operation);
-    if (const auto* query = std::get_if<client::QueryMachine>(&request.operation);
-        query && query->confirm_ms != 0 && !leader_.leader)
-        return replies_.give(key, GatewayReads::unconfirmed());
-    version_wait_.add(key, frame.body->view());
-    if (catch_up_.done()) version_wait_.start_timer();
 }
 
-// Returns why a valid request is not taken in flight. `waits`: it would wait for the version.
-std::optional<Failure> Gateway::refusal_of(const ClientFrame& frame, const client::Decoded& decoded,
-                                           bool waits) const {
+// Decodes a request, takes it in flight, and begins it. `held_until` is its deadline, if it has
+// waited at the gate.
+void Gateway::take(const ClientFrame& frame, RequestId name, std::optional<Moment> held_until) {
+    const client::Decoded decoded = client::decode_request(frame.body->view(), limits_);
+    const ArrivedRequest arrived{frame, decoded, name};
+    note_arrival(arrived, held_until.has_value());
+    const Moment deadline = held_until ? *held_until : deadline_of(decoded);
+
+    const std::optional<auth::Caller> caller = pass_gate(arrived, deadline, held_until.has_value());
+    if (!caller) return;
+    if (const auto failure = refusal_of(arrived)) return replies_.refuse(arrived, *failure);
+
+    const RequestKey key = admit(arrived, deadline, *caller);
+    const auto& request = std::get<client::Request>(decoded.outcome);
+    if (awaits_version(request))
+        wait_for_version(key, request, frame);
+    else
+        begin(key, request, *caller);
+}
+
+// The bus has answered this frame itself, or has not received all of it.
+void Gateway::end_faulty(const ClientFrame& frame, RequestId name) {
+    if (frame.fault == ClientFault::answered) return replies_.trace_answered(frame, name);
+    const client::Decoded decoded{{}, client::not_whole(frame.fault)};
+    const ArrivedRequest arrived{frame, decoded, name};
+    if (context_.traced()) replies_.marks().arrived(arrived);
+    replies_.refuse(arrived, std::get<Failure>(decoded.outcome));
+}
+
+void Gateway::note_arrival(const ArrivedRequest& arrived, bool was_held) {
+    const auto& [frame, decoded, name] = arrived;
+    if (!decoded.sender.program.empty()) context_.name_client(frame.route.view(), decoded.sender);
+    if (!was_held && context_.traced()) replies_.marks().arrived(arrived);
+    watches_.heard(frame.route.view());
+}
+
+// Returns the caller, or nullopt if the gate of a secured cluster has refused or holds the request.
+std::optional<auth::Caller> Gateway::pass_gate(const ArrivedRequest& arrived, Moment deadline,
+                                               bool was_held) {
+    if (!access_.concerns(arrived.frame) || stopping()) return auth::Caller();
+    return access_.pass({arrived, deadline, was_held});
+}
+
+// Returns why a request is not taken in flight.
+std::optional<Failure> Gateway::refusal_of(const ArrivedRequest& arrived) const {
+    const auto& [frame, decoded, name] = arrived;
+    if (const auto* malformed = std::get_if<Failure>(&decoded.outcome)) return *malformed;
     if (stopping())
         return Failure{.code = ErrorCode::busy,
                        .message = "this node is stopping: send the request to another one",
@@ -176,7 +195,7 @@ std::optional<Failure> Gateway::refusal_of(const ClientFrame& frame, const clien
         full &&
         !(may_use_reserve(request.operation) && in_flight_.fits_reserve(frame.route.view(), bytes)))
         return Failure{ErrorCode::busy, *full};
-    if (request.needs_version && !waits)
+    if (request.needs_version && !awaits_version(request))
         if (const auto refusal = versions_.refusal(*request.needs_version))
             return Failure{ErrorCode::unsupported, *refusal};
     if (info_of(op).has(client::kLong) || decoded.id.size() >= kInlineBytesMax)
@@ -211,7 +230,7 @@ Moment Gateway::deadline_of(const client::Decoded& decoded) const {
 RequestKey Gateway::admit(const ArrivedRequest& arrived, Moment deadline, auth::Caller caller) {
     const auto& [frame, decoded, name] = arrived;
     const auto& request = std::get<client::Request>(decoded.outcome);
-    return in_flight_.add({
+    const RequestKey key = in_flight_.add({
         .route = frame.route,
         .id = std::string(decoded.id),
         .op = client::op_of(request.operation),
@@ -224,6 +243,8 @@ RequestKey Gateway::admit(const ArrivedRequest& arrived, Moment deadline, auth::
         .caller = caller,
         .taken = context_.now(),
     });
+    in_flight_.keys(key).describe(request.operation);
+    return key;
 }
 
 RequestId Gateway::next_request() {
@@ -246,34 +267,37 @@ LeaseQuery Gateway::asked_by(auth::Caller caller, LeaseQuery query) const {
 
 // Copies what is kept of the request: its frame may share the memory of a whole burst.
 void Gateway::begin(RequestKey key, const client::Request& request, auth::Caller caller) {
+    const Op op = client::op_of(request.operation);
+    if (is_query(op))
+        begin_read(key, request.operation, caller);
+    else if (takes_session(op) || op == kOp<client::OpenSession>)
+        begin_write(key, request, caller);
+    else
+        begin_other(key, request.operation, caller);
+}
+
+void Gateway::begin_read(RequestKey key, const client::Operation& operation, auth::Caller caller) {
+    Query query = query_of(operation, options_, reads_.key_copies());
+    if (auto* leases = std::get_if<LeaseQuery>(&query))
+        *leases = asked_by(caller, std::move(*leases));
+    reads_.add(key, consistency_of(operation), std::move(query));
+}
+
+void Gateway::begin_write(RequestKey key, const client::Request& request, auth::Caller caller) {
     const client::Operation& operation = request.operation;
-    const Op op = client::op_of(operation);
-    const bool is_command = takes_session(op) || op == kOp<client::OpenSession>;
-    in_flight_.keys(key).describe(operation);
-    if (is_query(op)) {
-        Query query = query_of(operation, options_, reads_.key_copies());
-        if (auto* leases = std::get_if<LeaseQuery>(&query))
-            *leases = asked_by(caller, std::move(*leases));
-        return reads_.add(key, consistency_of(operation), std::move(query));
-    }
-    if (!is_command) return begin_other(key, operation, caller);
     std::string bytes;
-    auto [command, steps] = command_of(operation, options_, bytes);
+    auto [command, cost] = command_of(operation, options_, bytes);
     command.author = author(caller);
-    if (takes_session(op)) command.traceparent = request.traceparent;
+    if (takes_session(client::op_of(operation))) command.traceparent = request.traceparent;
     if (request.session) {
         command.session = request.session->session;
         command.seq = request.session->seq;
     }
     if (command.kind == CommandKind::set)
-        return writes_.add(key, command, {.lock_renewals = renews_lock(operation)});
-    // The decoder should have refused whatever the log cannot hold, but no request may stop a node.
-    const char* const fault = validate(command);
-    if (fault || !steps)
-        return replies_.give(
-            key, Failure{ErrorCode::bad_request, std::string("the log cannot hold this write: ") +
-                                                     (fault ? fault : "a malformed transaction")});
-    writes_.add(key, command, *steps);
+        cost = WriteCost{.lock_renewals = renews_lock(operation)};
+    else if (const char* const fault = validate(command); fault || !cost)
+        return replies_.give(key, unfit_for_log(fault ? fault : "a malformed transaction"));
+    writes_.add(key, command, *cost);
 }
 
 void Gateway::begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller) {
@@ -348,6 +372,15 @@ bool Gateway::awaits_version(const client::Request& request) const {
     const bool too_old = !versions_.has(wanted) && versions_.may_speak(wanted);
     if (!catch_up_.done()) return too_old || needs_leader(request.operation);
     return too_old && !version_wait_.timed_out();
+}
+
+void Gateway::wait_for_version(RequestKey key, const client::Request& request,
+                               const ClientFrame& frame) {
+    const auto* query = std::get_if<client::QueryMachine>(&request.operation);
+    if (query && query->confirm_ms != 0 && !leader_.leader)
+        return replies_.give(key, GatewayReads::unconfirmed());
+    version_wait_.add(key, frame.body->view());
+    if (catch_up_.done()) version_wait_.start_timer();
 }
 
 // Until the node has caught up, only the largest possible setting is a reason for a refusal.

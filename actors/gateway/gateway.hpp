@@ -158,8 +158,11 @@ private:
     client::Failure expired(RequestKey key, const InFlightRequest& request);
 
     void take(const ClientFrame& frame, RequestId name, std::optional<Moment> held_until = {});
-    std::optional<client::Failure> refusal_of(const ClientFrame& frame,
-                                              const client::Decoded& decoded, bool waits) const;
+    void end_faulty(const ClientFrame& frame, RequestId name);
+    void note_arrival(const ArrivedRequest& arrived, bool was_held);
+    std::optional<auth::Caller> pass_gate(const ArrivedRequest& arrived, Moment deadline,
+                                          bool was_held);
+    std::optional<client::Failure> refusal_of(const ArrivedRequest& arrived) const;
     bool needs_leader(const client::Operation& operation) const;
     Moment deadline_of(const client::Decoded& decoded) const;
     RequestKey admit(const ArrivedRequest& arrived, Moment deadline, auth::Caller caller);
@@ -167,8 +170,11 @@ private:
     client::Consistency consistency_of(const client::Operation& operation) const;
     LeaseQuery asked_by(auth::Caller caller, LeaseQuery query) const;
     void begin(RequestKey key, const client::Request& request, auth::Caller caller);
+    void begin_read(RequestKey key, const client::Operation& operation, auth::Caller caller);
+    void begin_write(RequestKey key, const client::Request& request, auth::Caller caller);
     void begin_other(RequestKey key, const client::Operation& operation, auth::Caller caller);
     bool awaits_version(const client::Request& request) const;
+    void wait_for_version(RequestKey key, const client::Request& request, const ClientFrame& frame);
     void set_limits();
     void caught_up();
     void retry_waiting();

@@ -86,12 +86,7 @@ GatewayWrites::GatewayWrites(Context& context, TimerTable& timers, const Gateway
 void GatewayWrites::add(RequestKey key, Command command, WriteCost cost) {
     if (command.value.size() >= kSummedOnceFrom && command.kind == CommandKind::set)
         command.value_crc = crc32c(command.value);
-    if (command.kind == CommandKind::apply) {
-        announce_if_due();  // The first command of a new cluster must see the program's version.
-        if (command.author.time_ms == 0)
-            command.author.time_ms = static_cast<std::uint64_t>(
-                std::max<std::int64_t>(context_.wall_time().value / 1'000, 0));
-    }
+    if (command.kind == CommandKind::apply) prepare_for_machine(command);
     // The leader has its own queue for huge writes, which other writes pass.
     const std::uint64_t bytes = command.key.size() + command.value.size();
     cost.bytes = kPacedWriteBytes + (bytes < pieces_.huge_bytes ? bytes : 0);
@@ -99,6 +94,13 @@ void GatewayWrites::add(RequestKey key, Command command, WriteCost cost) {
     if (overdue_.empty() || !overdue_.has_attempt_of(command)) return pace(key, command, cost);
     in_flight_.set_batch(key, kJoined);
     overdue_.join(command, waiting_write(key, command, cost));
+}
+
+void GatewayWrites::prepare_for_machine(Command& command) {
+    announce_if_due();  // The first command of a new cluster must see the program's version.
+    if (command.author.time_ms == 0)
+        command.author.time_ms = static_cast<std::uint64_t>(
+            std::max<std::int64_t>(context_.wall_time().value / 1'000, 0));
 }
 
 void GatewayWrites::pace(RequestKey key, const Command& command, const WriteCost& cost) {
@@ -205,13 +207,7 @@ void GatewayWrites::repeat_lost() {
 void GatewayWrites::send_waiting() {
     CHECK(proposals_.outstanding_count() <= kProposalsOutstandingMax);
     given_ = 0;
-    if (pacers_.stale) finish_paced(WritePacer::Ended::dropped);
-    if (pacers_.keys.holds_writes()) release_paced(pacers_.keys);
-    if (pacers_.machine.holds_writes()) release_paced(pacers_.machine);
-    if ((pacers_.keys.needs_samples() || pacers_.machine.needs_samples() ||
-         overdue_.has_retries()) &&
-        leader_.leader && !sampling_.next.running())
-        sampling_.next.start(kSampleEvery);
+    run_pacers();
     if (!late_.empty() && !more_.running()) more_.start(Duration(0));
     // If an entry of a later term is applied, the leader was replaced, and its successor is not
     // known yet.
@@ -225,6 +221,17 @@ void GatewayWrites::send_waiting() {
         send(std::move(*outgoing));
     }
     send_huge();
+}
+
+// Releases the writes that overload has held back, and keeps measuring while it lasts.
+void GatewayWrites::run_pacers() {
+    if (pacers_.stale) finish_paced(WritePacer::Ended::dropped);
+    if (pacers_.keys.holds_writes()) release_paced(pacers_.keys);
+    if (pacers_.machine.holds_writes()) release_paced(pacers_.machine);
+    if ((pacers_.keys.needs_samples() || pacers_.machine.needs_samples() ||
+         overdue_.has_retries()) &&
+        leader_.leader && !sampling_.next.running())
+        sampling_.next.start(kSampleEvery);
 }
 
 // Returns true if the next batch has to wait. A timer then ensures a turn when the delay ends.
@@ -328,24 +335,35 @@ void GatewayWrites::on_outcomes(const OutcomesReady& ready) {
     applied_term_ = std::max(applied_term_, ready.term);
     last_change_ = ready.last_change;
     for (WritePacer* pacer : pacers()) pacer->others_wrote(ready.other_bytes);
-    if (ready.skipped) {
-        for (const RequestKey key : proposals_.lose(ready.term))
-            replies_.give(key, write_failures::outcome_skipped());
-        settle({}, proposals_.newest());
-    }
+    if (ready.skipped) fail_skipped(ready.term);
     if (pacers_.stale) finish_paced(WritePacer::Ended::dropped);
     for (const Proposals::Decided& decided : proposals_.applied(ready)) on_outcome(decided);
     for (const BatchOutcome& batch : ready.batches) {
         delay_.applied(batch.proposal, context_.now());
-        if (overdue_.empty()) continue;
-        for (const OverdueWrites::Retry& retry : overdue_.take(batch.proposal, batch.proposal))
-            if (retry.count == batch.outcomes.size())
-                on_outcome(Proposals::Decided::of(retry.write.key, batch, retry.position));
+        if (!overdue_.empty()) answer_retries(batch);
     }
     if (!ready.batches.empty()) {
         settle({}, ready.batches.back().proposal);
         finish_paced(WritePacer::Ended::applied);
     }
+    if (!deleting_.empty()) answer_deletions(ready);
+}
+
+// A snapshot has replaced the entries, so the outcomes of their writes are unknown.
+void GatewayWrites::fail_skipped(Term term) {
+    for (const RequestKey key : proposals_.lose(term))
+        replies_.give(key, write_failures::outcome_skipped());
+    settle({}, proposals_.newest());
+}
+
+// A retry gets the outcome of the timed-out attempt for which it has waited.
+void GatewayWrites::answer_retries(const BatchOutcome& batch) {
+    for (const OverdueWrites::Retry& retry : overdue_.take(batch.proposal, batch.proposal))
+        if (retry.count == batch.outcomes.size())
+            on_outcome(Proposals::Decided::of(retry.write.key, batch, retry.position));
+}
+
+void GatewayWrites::answer_deletions(const OutcomesReady& ready) {
     for (const Transacted& ended : ready.deletions)
         for (const Deleting& waiting : deleting_)
             if (waiting.revision == ended.deleting) give_answer(waiting.key, ended);

@@ -67,8 +67,10 @@ public:
 
 private:
     std::array<WritePacer*, 2> pacers() { return {&pacers_.keys, &pacers_.machine}; }
+    void prepare_for_machine(Command& command);
     void pace(RequestKey key, const Command& command, const WriteCost& cost);
     BatchNumber propose(RequestKey key, const Command& command);
+    void run_pacers();
     void release_paced(WritePacer& pacer);
     void finish_paced(WritePacer::Ended how);
     client::Failure refusal_by(const WritePacer& pacer);
@@ -78,6 +80,9 @@ private:
     void sample();
     void repeat_lost();
     void on_outcome(const Proposals::Decided& decided);
+    void fail_skipped(Term term);
+    void answer_retries(const BatchOutcome& batch);
+    void answer_deletions(const OutcomesReady& ready);
     void announce_if_due();
     bool delay_batch();
     void send(Proposals::Outgoing outgoing);

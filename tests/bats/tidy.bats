@@ -276,6 +276,18 @@ takes_what_it_says() {
     done | none
 }
 
+@test "the architecture names only methods that exist, and at most ten for the way of a SET" {
+    local page=docs/internals/architecture.md method steps
+    steps=$(sed -n '/^## Writes and reads/,/^## /p' "$page" | grep -cE '^\| [0-9]+ \| .\w+::\w+. \|')
+    ((steps <= 10))
+    grep -oP '\x60\K[A-Z]\w+::[a-z_]+(?=\x60)' "$page" | sort -u | while read -r method; do
+        # A source defines the method, or the header of its class declares it.
+        grep -qE "^\S.* $method\(" "${sources[@]}" ||
+            grep -lE "^class ${method%::*}\b" "${sources[@]}" | xargs grep -qE "^    \w.* ${method#*::}\(" ||
+            echo "$page: there is no method $method"
+    done | none
+}
+
 # ---- tests
 
 @test "every mutant finds its place in the sources" { cmake -P tests/planted/check.cmake; }

@@ -131,16 +131,7 @@ LogIndex Leader::compact_to(const Flushed& flushed) {
 // ---- proposals
 
 std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& envelope) {
-    if (propose.term != term_) return Refusal::not_leader;
-    const std::string_view body = propose.body.view();
-    const bool intact = envelope.from.node == self_ ||
-                        (crc32c(body) == propose.body_crc && policy_.checksums_match(body));
-    if (!context_.found(intact && policy_.valid(body, propose.count))) {
-        context_.log(LogLevel::error, "a proposal that cannot be read: " + to_text(envelope.from));
-        return Refusal::unsupported;
-    }
-    if (transfer_.under_way()) return Refusal::transferring;
-    if (const auto refusal = refusal_for_room(body)) return refusal;
+    if (const auto refusal = refusal_of(propose, envelope)) return refusal;
     const BatchHeader header{.kind = BatchKind::commands,
                              .count = propose.count,
                              .origin = envelope.from.node,
@@ -148,7 +139,7 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
                              .body_crc = propose.body_crc};
     const AcceptedProposal accepted{{header, propose.body}, envelope.request, context_.now()};
     const bool is_huge = huge(accepted.batch);
-    const bool large = body.size() / propose.count >= options_.throttle.command_bytes;
+    const bool large = propose.body.size() / propose.count >= options_.throttle.command_bytes;
     const bool waits = is_huge || (large && (queue_.has_throttled() || something_is_behind()));
     if (log_.uncommitted_bytes() + (waits ? queue_.bytes() : 0) > options_.uncommitted_bytes_max)
         return Refusal::busy;
@@ -158,6 +149,19 @@ std::optional<Refusal> Leader::propose(const Propose& propose, const Envelope& e
     else
         append(accepted);
     return std::nullopt;
+}
+
+std::optional<Refusal> Leader::refusal_of(const Propose& propose, const Envelope& envelope) {
+    if (propose.term != term_) return Refusal::not_leader;
+    const std::string_view body = propose.body.view();
+    const bool intact = envelope.from.node == self_ ||
+                        (crc32c(body) == propose.body_crc && policy_.checksums_match(body));
+    if (!context_.found(intact && policy_.valid(body, propose.count))) {
+        context_.log(LogLevel::error, "a proposal that cannot be read: " + to_text(envelope.from));
+        return Refusal::unsupported;
+    }
+    if (transfer_.under_way()) return Refusal::transferring;
+    return refusal_for_room(body);
 }
 
 std::optional<Refusal> Leader::refusal_for_room(std::string_view body) {

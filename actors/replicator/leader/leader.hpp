@@ -117,6 +117,7 @@ private:
     // no-op nor a deletion could be committed after it. So room is checked before it is appended.
     enum class Room : std::uint8_t { lacking, not_known_yet, enough };
     Room room_for(std::uint64_t bytes, bool essential) const;
+    std::optional<Refusal> refusal_of(const Propose& propose, const Envelope& envelope);
     std::optional<Refusal> refusal_for_room(std::string_view body);
     std::uint64_t outstanding_bytes() const { return log_.uncommitted_bytes() + queue_.bytes(); }
     bool huge(const Batch& batch) const;
