@@ -2,7 +2,7 @@
 #include "actors/gateway/reads.hpp"
 
 #include <algorithm>
-#include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "actors/gateway/auth/access.hpp"
@@ -16,50 +16,24 @@ namespace {
 using namespace std::chrono_literals;
 using client::ErrorCode;
 
-constexpr Duration kHold = 10ms;                 // between a refusal and the next question
+constexpr Duration kPauseAfterRefusal = 10ms;
 constexpr std::uint64_t kAnswerBytes = 4 << 20;  // of one ReadState's answers
 // drop_abandoned() looks at every group, so it runs only once per this many groups and expired
 // read.
 constexpr std::size_t kGroupsPerExpiry = 1'024;
-// Groups of scans of one kind that the state machine has, and the scans in one group. Another read
-// waits for at most one turn of each group.
-constexpr std::size_t kScanGroupsMax = 4, kScansInGroup = 32;
-// Long reads run one after the other, so that those that begin also finish. A very long one lets
-// the other connections have their turns after this time.
-constexpr Duration kLongTurn = 500ms;
 constexpr ReadMode kModes[] = {ReadMode::confirm, ReadMode::lease};
 
 // Numbers of reads start at a random point, so that a late answer to a question from before a
 // restart is not mistaken for one to a later question.
 constexpr std::uint64_t kNumbersFrom = std::uint64_t{1} << 62;
 
-// The parked reads of one connection that continue together.
-constexpr std::size_t kUnparkedAtOnce = 64;
+// The reads of one connection that continue together when it has room for replies again.
+constexpr std::size_t kResumedAtOnce = 64;
 
-// A user's query can take any time, so it counts as a scan.
-bool is_scan(const Query& query) {
-    if (const auto* leases = std::get_if<LeaseQuery>(&query)) return leases->leases.size() != 1;
-    return !std::holds_alternative<GetQuery>(query) && !std::holds_alternative<TtlQuery>(query) &&
-           !std::holds_alternative<QuotaQuery>(query);
-}
-
-// A scan at a fixed revision usually continues earlier work, which a refusal would waste.
-bool begins_a_scan(const Query& query) {
-    if (const auto* range = std::get_if<RangeQuery>(&query)) return !range->as_of;
-    return std::holds_alternative<ScanQuery>(query) || std::holds_alternative<MachineQuery>(query);
-}
-
-bool is_long(const Query& query) {
-    const auto* range = std::get_if<RangeQuery>(&query);
-    return range != nullptr && !range->on_trial;
-}
-
-client::Failure too_many_scans() {
-    constexpr auto kReason = Incident::Reason::scan_overload;
-    return {.code = ErrorCode::busy,
-            .message = "overload: " + std::string(overload_text(kReason)) +
-                       ": send fewer of them, or read less with each",
-            .reason = kReason};
+// Returns false if the state machine has more to do for this read.
+bool ends_read(const Answer& answer) {
+    return !std::holds_alternative<LaterAnswer>(answer) &&
+           !std::holds_alternative<AskAgain>(answer) && !std::holds_alternative<Unfinished>(answer);
 }
 
 client::Failure out_of_reach(const OutOfReach& reach) {
@@ -101,23 +75,6 @@ std::optional<client::Failure> failure_of_query(const MachineAnswer& answer) {
                                ": ask for a smaller part of the state"};
 }
 
-// Removes the reads, with their queries, for which `removes(key, query)` is true.
-template <class Removes>
-void erase_reads(std::vector<RequestKey>& reads, std::vector<Query>& queries, Removes removes) {
-    CHECK(reads.size() == queries.size());
-    std::size_t kept = 0;
-    for (std::size_t i = 0; i < reads.size(); ++i) {
-        if (removes(reads[i], queries[i])) continue;
-        if (kept != i) {
-            reads[kept] = reads[i];
-            queries[kept] = std::move(queries[i]);
-        }
-        ++kept;
-    }
-    reads.resize(kept);
-    queries.resize(kept);
-}
-
 }  // namespace
 
 GatewayReads::GatewayReads(Context& context, TimerTable& timers, InFlight& in_flight,
@@ -128,384 +85,123 @@ GatewayReads::GatewayReads(Context& context, TimerTable& timers, InFlight& in_fl
       first_patience_(options.read_patience),
       groups_max_(options.read_groups_max),
       has_machine_(options.machine_version != 0),
+      scans_(context, in_flight, replies, waiting_),
       last_read_(context.random(kNumbersFrom)),
-      retry_(timers, gateway_timer::kRetryReads, [this] { retry(); }) {}
+      retry_(timers, gateway_timer::kRetryReads, [this] { retry_questions(); }) {}
+
+// ---- the way of an ordinary read
 
 void GatewayReads::add(RequestKey key, client::Consistency consistency, Query query) {
-    Group& group = consistency == client::Consistency::local   ? local_
-                   : consistency == client::Consistency::lease ? waiting(ReadMode::lease)
-                                                               : waiting(ReadMode::confirm);
-    group.reads.push_back(key);
-    group.queries.push_back(std::move(query));
-    note(group, key);
-}
-
-void GatewayReads::add_heartbeat(RequestKey key) {
-    Group& group = waiting(ReadMode::confirm);
-    group.heartbeats.push_back(key);
-    note(group, key);
-}
-
-void GatewayReads::add_newest(RequestKey key) {
-    Group& group = waiting(ReadMode::confirm);
-    group.newest.push_back(key);
-    note(group, key);
-}
-
-// Traces follow the first request that asked for one, or else the last.
-void GatewayReads::note(Group& group, RequestKey key) {
-    const InFlightRequest* request = in_flight_.find(key);
-    CHECK(request != nullptr);
-    if (group.traced) return;
-    group.request = request->request;
-    group.traced = request->trace;
+    const bool local = consistency == client::Consistency::local;
+    const ReadMode mode =
+        consistency == client::Consistency::lease ? ReadMode::lease : ReadMode::confirm;
+    ReadGroup& group = local ? local_ : next_question(mode).group;
+    group.reads.emplace_back(key, std::move(query), local ? ReadKind::local : ReadKind::confirmed);
+    follow_in_traces(group, key);
 }
 
 void GatewayReads::send_waiting() {
-    if (abandoned_ > 0 && abandoned_ * kGroupsPerExpiry >= reading_.size()) drop_abandoned();
-    if (!local_.empty()) read(std::exchange(local_, {}), LogIndex(), ReadKind::local);
-    for (const ReadKind kind : {ReadKind::confirmed, ReadKind::local})
-        for (const Place place : {Place::long_read, Place::scans})
-            if (!queue_for(kind, place).waiting.empty()) send_scans(kind, place);
+    if (abandoned_ > 0 && abandoned_ * kGroupsPerExpiry >= sent_.size()) drop_abandoned();
+    if (!local_.reads.empty()) dispatch(std::exchange(local_, {}));
+    send_scans();
     for (const ReadMode mode : kModes) {
-        if (expired_ * 2 > waiting(mode).size()) prune(waiting(mode));
-        if (!leader_.leader || held_)
-            refuse_unconfirmed(waiting(mode));
-        else if (!waiting(mode).empty())
-            ask(mode);
+        Question& question = next_question(mode);
+        if (expired_ * 2 > question.size()) prune(question);
+        if (!leader_.leader || paused_)
+            refuse_unconfirmed(question);
+        else if (question.size() > 0)
+            ask_leader(std::exchange(question, {}), mode);
     }
-    if (waiting(ReadMode::confirm).empty() && waiting(ReadMode::lease).empty()) expired_ = 0;
+    if (next_questions_[0].size() + next_questions_[1].size() == 0) expired_ = 0;
 }
 
-void GatewayReads::ask(ReadMode mode) {
-    CHECK(bool(leader_.leader));
-    prune(waiting(mode));
-    Group group = std::exchange(waiting(mode), {});
-    if (group.empty()) return;
+void GatewayReads::ask_leader(Question question, ReadMode mode) {
+    prune(question);
+    if (question.size() == 0) return;
     last_read_ = last_read_.next();
     // A question that this node's replicator forwards counts toward the quorum. HEARTBEAT reports
     // which node has answered and the time of a whole round, so it takes the direct way.
-    const NodeId first_hop = group.heartbeats.empty() ? context_.self().node : leader_.leader;
+    const NodeId first_hop = question.heartbeats.empty() ? context_.self().node : leader_.leader;
     context_.send({first_hop, ActorName::replicator}, ReadIndex{last_read_, mode, leader_.leader},
-                  context_.cause_for(group.request));
-    group.patience = std::max(group.patience, first_patience_);
-    const Moment again_at = context_.now() + group.patience;
-    asked_.emplace(last_read_, Asked{std::move(group), mode, again_at});
-    retry_at(again_at);
-}
-
-// The state machine answers once `at` is applied.
-void GatewayReads::read(Group group, LogIndex at, ReadKind kind) {
-    send({std::move(group.reads), std::move(group.queries), at, kind, group.request});
-}
-
-// Answers arrive in pieces of limited size. Nothing is read for clients that do not read replies.
-void GatewayReads::send(Reading reading, bool resumed) {
-    CHECK(reading.reads.size() == reading.queries.size());
-    if (std::ranges::any_of(reading.queries, is_scan)) queue_scans(reading, resumed);
-    if (reading.reads.empty()) return;
-    if (places_taken(reading.kind, Place::plain) >= groups_max_) return put_off(std::move(reading));
-    tell(std::move(reading));
-}
-
-// Moves the scans of the group to their queue.
-void GatewayReads::queue_scans(Reading& reading, bool resumed) {
-    const std::vector<RequestKey> keys = std::exchange(reading.reads, {});
-    std::vector<Query> queries = std::exchange(reading.queries, {});
-    for (std::size_t n = 0; n < keys.size(); ++n) {
-        const std::size_t i = resumed ? keys.size() - 1 - n : n;  // each then goes to the front
-        if (is_scan(queries[i])) {
-            const Place place = is_long(queries[i]) ? Place::long_read : Place::scans;
-            const bool refusable = place == Place::scans ? begins_a_scan(queries[i]) : !resumed;
-            queue_for(reading.kind, place)
-                .waiting.add({keys[i], std::move(queries[i]), reading.at, reading.kind, refusable},
-                             in_flight_, resumed ? Queue::End::front : Queue::End::back);
-        } else {
-            reading.reads.push_back(keys[i]);
-            reading.queries.push_back(std::move(queries[i]));
-        }
-    }
-}
-
-// The state machine may answer only the first read of a group, so each group begins with another
-// connection.
-void GatewayReads::send_scans(ReadKind kind, Place place) {
-    auto& [queue, time] = queue_for(kind, place);
-    const std::size_t groups_max = place == Place::scans ? kScanGroupsMax : 1;
-    const std::size_t reads_max = place == Place::scans ? kScansInGroup : 1;
-    const Moment now = context_.now();
-    while (!queue.empty() && places_taken(kind, place) < groups_max) {
-        Reading group{.kind = kind, .place = place, .began = now};
-        std::string first_client;
-        while (group.reads.size() < reads_max) {
-            std::optional<Queued> scan = queue.take_next(in_flight_);
-            if (!scan) break;
-            const InFlightRequest& request = *in_flight_.find(scan->key);
-            if (scan->refusable && !queue.empty() &&
-                time.too_late(request.taken, request.deadline, now)) {
-                overloaded_until_ = now + kOverloadShownFor;
-                replies_.give(scan->key, too_many_scans());
-                continue;
-            }
-            if (group.reads.empty()) first_client = queue.last_connection();
-            if (group.reads.empty() || request.trace) group.request = request.request;
-            group.at = std::max(group.at, scan->at);
-            group.reads.push_back(scan->key);
-            group.queries.push_back(std::move(scan->query));
-        }
-        queue.continue_after(std::move(first_client));
-        tell(std::move(group));
-    }
-}
-
-void GatewayReads::tell(Reading reading) {
-    if (replies_.unread().bytes() > 0) park_if_full(reading);
-    if (reading.reads.empty()) return;
-    last_read_ = last_read_.next();
-    ReadState read{last_read_, reading.at, reading.queries, kAnswerBytes};
-    const Cause cause = context_.cause_for(reading.request);
-    await_answer(last_read_, std::move(reading));
-    context_.tell(ActorName::state_machine, std::move(read), cause);
-}
-
-void GatewayReads::await_answer(ReadNumber number, Reading reading) {
-    ++places_taken(reading.kind, reading.place);
-    reading_.emplace(number, std::move(reading));
-}
-
-// The state may lag behind for a long time, for instance on a full disk. Further reads wait here,
-// where they are dropped once their deadlines have passed.
-void GatewayReads::put_off(Reading reading) {
-    Reading& to = put_off_[static_cast<std::size_t>(reading.kind)];
-    to.kind = reading.kind;
-    to.at = std::max(to.at, reading.at);
-    to.reads.append_range(reading.reads);
-    std::move(reading.queries.begin(), reading.queries.end(), std::back_inserter(to.queries));
-    if (to.reads.size() < prune_at_) return;
-    prune(to.reads, to.queries);
-    prune_at_ = std::max(InFlight::kPruneFrom, 2 * to.reads.size());
-}
-
-void GatewayReads::send_put_off() {
-    for (Reading& waiting : put_off_) {
-        if (waiting.reads.empty() || places_taken(waiting.kind, Place::plain) >= groups_max_)
-            continue;
-        prune(waiting.reads, waiting.queries);
-        send(std::exchange(waiting, {}));
-    }
-}
-
-// Reads whose deadlines have passed must neither keep their places nor keep a slow disk busy.
-void GatewayReads::drop_abandoned() {
-    abandoned_ = 0;
-    const auto awaited = [this](RequestKey key) { return in_flight_.has(key); };
-    for (auto& [number, reading] : reading_) {
-        if (reading.dropped || std::ranges::any_of(reading.reads, awaited)) continue;
-        reading.dropped = true;
-        context_.tell(ActorName::state_machine, DropRead{number});
-    }
-}
-
-// Parks the reads of clients with too much unread, and drops those that were answered.
-void GatewayReads::park_if_full(Reading& reading) {
-    erase_reads(reading.reads, reading.queries, [&](RequestKey key, Query& query) {
-        const InFlightRequest* request = in_flight_.find(key);
-        if (request == nullptr) return true;
-        if (!replies_.unread().full(request->route.view())) return false;
-        parked_.add({key, std::move(query), reading.at, reading.kind}, in_flight_);
-        return true;
-    });
-}
-
-void GatewayReads::on_room() {
-    if (parked_.empty()) return;
-    Reading confirmed, local{.kind = ReadKind::local};
-    const auto has_room = [&](std::string_view client) { return !replies_.unread().full(client); };
-    parked_.take_from_each(in_flight_, kUnparkedAtOnce, has_room, [&](Queued parked) {
-        Reading& to = parked.kind == ReadKind::local ? local : confirmed;
-        to.reads.push_back(parked.key);
-        to.queries.push_back(std::move(parked.query));
-        to.at = std::max(to.at, parked.at);
-    });
-    send(std::move(confirmed));
-    send(std::move(local));
-}
-
-void GatewayReads::on_leader_changed(const LeaderChanged& leader) {
-    leader_ = leader;
-    if (!leader.leader) return;
-    held_ = false;
-    for (auto& [number, asked] : std::exchange(asked_, {})) wait_again(std::move(asked));
+                  context_.cause_for(question.group.request));
+    question.mode = mode;
+    question.patience = std::max(question.patience, first_patience_);
+    question.again_at = context_.now() + question.patience;
+    retry_at(question.again_at);
+    asked_.emplace(last_read_, std::move(question));
 }
 
 void GatewayReads::on_confirmed(const ReadIndexReply& reply, const Envelope& envelope) {
-    auto found = asked_.extract(reply.read);
+    const auto found = asked_.extract(reply.read);
     if (found.empty()) return;  // it was asked again since, or answered
-    Group group = std::move(found.mapped().group);
-    for (const RequestKey key : group.heartbeats)
+    Question& question = found.mapped();
+    for (const RequestKey key : question.heartbeats)
         replies_.give(key,
                       client::HeartbeatReply{envelope.from.node, reply.term, reply.round_trip_us});
-    for (const RequestKey key : group.newest)
+    for (const RequestKey key : question.newest)
         if (in_flight_.has(key)) newest_(key, reply.index);
-    if (!group.reads.empty()) read(std::move(group), reply.index, ReadKind::confirmed);
+    for (ClientRead& read : question.group.reads) read.at = reply.index;
+    dispatch(std::move(question.group));
 }
 
-void GatewayReads::on_refused(const ReadRefused& refused) {
-    auto found = asked_.extract(refused.read);
-    if (found.empty()) return;
-    Asked asked = std::move(found.mapped());
-    std::optional<client::Failure> failure;
-    if (refused.why == Refusal::busy)
-        failure = {ErrorCode::busy, "too many reads are waiting to be confirmed"};
-    if (refused.why == Refusal::unsupported)
-        failure = {ErrorCode::unsupported, "the leader does not hold a lease"};
-    if (!failure) {
-        wait_again(std::move(asked));
-        return hold();
+// Sends the group to the state machine, except for the reads that have to wait. The state may lag
+// for a long time, for instance on a full disk, and waiting reads are dropped at their deadlines.
+void GatewayReads::dispatch(ReadGroup group, bool resumed) {
+    scans_.take_scans(group.reads, resumed);
+    if (group.reads.empty()) return;
+    if (has_place(group.kind())) {
+        group.enter(ReadPhase::reading);
+        send_to_state(std::move(group));
+    } else {
+        for (ClientRead& read : group.reads) waiting_.add(std::move(read), ReadPhase::awaits_place);
     }
-    for (const RequestKey key : std::exchange(asked.group.heartbeats, {}))
-        replies_.give(key, *failure);
-    for (const RequestKey key : std::exchange(asked.group.reads, {})) replies_.give(key, *failure);
-    asked.group.queries.clear();
-    if (asked.group.empty()) return;
-    wait_again(std::move(asked));
-    hold();
 }
 
-// The group joins the reads that wait for the next question.
-void GatewayReads::wait_again(Asked asked) {
-    Group& to = waiting(asked.mode);
-    Group& from = asked.group;
-    to.heartbeats.append_range(from.heartbeats);
-    to.newest.append_range(from.newest);
-    to.reads.append_range(from.reads);
-    std::move(from.queries.begin(), from.queries.end(), std::back_inserter(to.queries));
-    CHECK(to.reads.size() == to.queries.size());
-    if (from.traced || !to.request) to.request = from.request;
-    to.traced = to.traced || from.traced;
-    to.patience = std::max(to.patience, from.patience);
-}
-
-// Pauses after a refusal, or this node would keep asking one that does not lead.
-void GatewayReads::hold() {
-    if (held_) return;
-    held_ = true;
-    retry_at(context_.now() + kHold);
-}
-
-// The machine has not seen these queries, so their clients may send them to another node. The timer
-// ensures another look at those that still have time.
-void GatewayReads::refuse_unconfirmed(Group& group) {
-    constexpr Duration kLookAgainAfter = 100ms;
-    if (!has_machine_) return;
-    erase_reads(group.reads, group.queries, [&](RequestKey key, const Query& query) {
-        const auto* asked = std::get_if<MachineQuery>(&query);
-        const InFlightRequest* request = asked ? in_flight_.find(key) : nullptr;
-        if (request == nullptr || asked->confirm_within == Duration()) return false;
-        const bool late = context_.now() - request->taken >= asked->confirm_within;
-        if (late)
-            replies_.give(key, unconfirmed());
-        else
-            retry_at(context_.now() + kLookAgainAfter);
-        return late;
-    });
-}
-
-client::Failure GatewayReads::unconfirmed() {
-    return {ErrorCode::no_leader,
-            "no leader has confirmed the query in time, so the machine has not received it: send "
-            "it to another node, or again later"};
-}
-
-void GatewayReads::retry() {
-    held_ = false;
-    std::optional<Moment> next;
-    for (auto it = asked_.begin(); it != asked_.end();) {
-        Asked& asked = it->second;
-        if (asked.again_at > context_.now()) {
-            next = std::min(next.value_or(asked.again_at), asked.again_at);
-            ++it;
-            continue;
-        }
-        asked.group.patience *= 2;
-        refuse_unconfirmed(asked.group);
-        wait_again(std::move(asked));
-        it = asked_.erase(it);
+void GatewayReads::send_to_state(ReadGroup group) {
+    if (replies_.unread().bytes() > 0) remove_reads_without_room(group);
+    if (group.reads.empty()) return;
+    last_read_ = last_read_.next();
+    ReadState message{.read = last_read_, .bytes_max = kAnswerBytes};
+    message.queries.reserve(group.reads.size());
+    for (const ClientRead& read : group.reads) {
+        message.at = std::max(message.at, read.at);
+        message.queries.push_back(read.query);
     }
-    if (next) retry_at(*next);
+    const Cause cause = context_.cause_for(group.request);
+    await_answers(last_read_, std::move(group));
+    context_.tell(ActorName::state_machine, std::move(message), cause);
 }
 
-void GatewayReads::retry_at(Moment when) {
-    if (retry_.running() && retry_at_ <= when) return;
-    CHECK(when >= context_.now());
-    retry_at_ = when;
-    retry_.start(when - context_.now());
+void GatewayReads::await_answers(ReadNumber number, ReadGroup group) {
+    ++places_taken_[group.kind(), group.phase()];
+    sent_.emplace(number, std::move(group));
 }
 
 void GatewayReads::on_answers(const StateRead& state) {
-    const auto found = reading_.extract(state.read);
+    const auto found = sent_.extract(state.read);
     CHECK(!found.empty(), "the state machine answers each read once");
-    Reading& reading = found.mapped();
-    --places_taken(reading.kind, reading.place);
-    const std::size_t count = state.answers.size();
-    CHECK(count <= reading.reads.size() && (count > 0 || reading.reads.empty()));
-    Reading later{{}, {}, reading.at, reading.kind, reading.request}, rest = later, again = later;
-    Reading unfinished = later;
-    const auto repeat_in = [&](Reading& next, std::size_t i, Query query) {
-        if (!in_flight_.has(reading.reads[i])) return;
-        next.reads.push_back(reading.reads[i]);
-        next.queries.push_back(std::move(query));
-    };
-    for (std::size_t i = 0; i < count; ++i) {
-        if (std::holds_alternative<LaterAnswer>(state.answers[i])) {
-            later.reads.push_back(reading.reads[i]);
-            later.queries.push_back(std::move(reading.queries.at(i)));
-        } else if (std::holds_alternative<AskAgain>(state.answers[i])) {
-            repeat_in(again, i, std::move(reading.queries.at(i)));
-        } else if (const auto* part = std::get_if<Unfinished>(&state.answers[i])) {
-            // The tracking of the last change may begin before this read ends.
-            in_flight_.fix_revision(reading.reads[i],
-                                    revision_at(state.applied, state.last_change));
-            repeat_in(is_long(part->rest) ? unfinished : rest, i, part->rest);
-        } else {
-            in_flight_.fix_revision(reading.reads[i], state.last_change);
-            give(reading.reads[i], state, state.answers[i], reading.kind);
-        }
+    ReadGroup& group = found.mapped();
+    CHECK(!state.answers.empty() && state.answers.size() <= group.reads.size());
+    --places_taken_[group.kind(), group.phase()];
+    scans_.on_answers(group, state);
+    std::size_t ended = 0;
+    for (const auto& [read, answer] : std::views::zip(group.reads, state.answers)) {
+        if (!ends_read(answer)) continue;
+        give_answer(read, answer, state);
+        ++ended;
     }
-    if (!later.reads.empty()) {
-        later.place = Place::slow;
-        // The clients that are left in the group may have given up already.
-        if (std::ranges::none_of(later.reads,
-                                 [this](RequestKey key) { return in_flight_.has(key); }))
-            ++abandoned_;
-        await_answer(state.read, std::move(later));
-    }
-    for (std::size_t i = count; i < reading.reads.size(); ++i)
-        repeat_in(rest, i, std::move(reading.queries.at(i)));
-    if (reading.place == Place::scans ||
-        (reading.place == Place::long_read && unfinished.reads.empty()))
-        queue_for(reading.kind, reading.place).time.served(reading.began, context_.now());
-    if (!unfinished.reads.empty()) continue_unfinished(std::move(unfinished), reading);
-    send(std::move(again));
-    send(std::move(rest),
-         /*resumed=*/reading.place == Place::scans || count == reading.reads.size());
-    send_put_off();
+    if (ended < group.reads.size()) continue_reads(std::move(group), state);
+    fill_free_places();
 }
 
-void GatewayReads::continue_unfinished(Reading unfinished, const Reading& before) {
-    if (before.place != Place::long_read || context_.now() - before.began >= kLongTurn)
-        return send(std::move(unfinished), /*resumed=*/before.place != Place::scans);
-    unfinished.place = Place::long_read;
-    unfinished.began = before.began;
-    tell(std::move(unfinished));
-}
-
-void GatewayReads::give(RequestKey key, const StateRead& state, const Answer& answer,
-                        ReadKind kind) {
-    const auto applied = kind == ReadKind::local ? std::optional(state.applied) : std::nullopt;
+void GatewayReads::give_answer(const ClientRead& read, const Answer& answer,
+                               const StateRead& state) {
+    const RequestKey key = read.key;
+    in_flight_.fix_revision(key, state.last_change);
+    const auto applied = read.kind == ReadKind::local ? std::optional(state.applied) : std::nullopt;
     const auto at = [&](LogIndex as_of) { return as_of ? as_of : state.applied; };
-    const auto applied_for = [&](const auto& read) {
-        return read.with_version ? std::optional(state.applied) : applied;
+    const auto applied_for = [&](const auto& found) {
+        return found.with_version ? std::optional(state.applied) : applied;
     };
     if (const auto* get = std::get_if<GetAnswer>(&answer))
         replies_.give(key, client::GetReply{*get, applied_for(*get), at(get->as_of)});
@@ -552,15 +248,216 @@ void GatewayReads::give_leases(RequestKey key, const LeaseAnswer& answer, LogInd
         replies_.give(key, client::LeasesReply{answer, applied});
 }
 
-// Drops the reads that were answered at their deadlines.
-void GatewayReads::prune(Group& group) const {
-    for (auto* keys : {&group.heartbeats, &group.newest})
-        std::erase_if(*keys, [&](RequestKey key) { return !in_flight_.has(key); });
-    prune(group.reads, group.queries);
+// ---- reads that have to wait, or need more than one answer
+
+void GatewayReads::send_scans() {
+    for (const ReadKind kind : kReadKinds)
+        for (const ReadPhase phase : {ReadPhase::long_scan, ReadPhase::scanning})
+            while (scans_.has_group(kind, phase, places_taken_[kind, phase]))
+                send_to_state(scans_.next_group(kind, phase));
 }
 
-void GatewayReads::prune(std::vector<RequestKey>& reads, std::vector<Query>& queries) const {
-    erase_reads(reads, queries, [&](RequestKey key, Query&) { return !in_flight_.has(key); });
+void GatewayReads::fill_free_places() {
+    for (const ReadKind kind : kReadKinds) {
+        WaitingReads::Queue& queue = waiting_.in(kind, ReadPhase::awaits_place);
+        if (queue.empty() || !has_place(kind)) continue;
+        ReadGroup group;
+        while (auto read = queue.take_next(in_flight_)) group.reads.push_back(*std::move(read));
+        dispatch(std::move(group));
+    }
+}
+
+// Nothing is read for a client that does not read its replies, or has been answered.
+void GatewayReads::remove_reads_without_room(ReadGroup& group) {
+    std::erase_if(group.reads, [this](const ClientRead& read) {
+        const InFlightRequest* request = in_flight_.find(read.key);
+        if (request != nullptr && !replies_.unread().full(request->route.view())) return false;
+        waiting_.add(read, ReadPhase::awaits_room);
+        return true;
+    });
+}
+
+void GatewayReads::on_room() {
+    ReadGroup confirmed, local;
+    const auto has_room = [&](std::string_view client) { return !replies_.unread().full(client); };
+    waiting_.for_room().take_from_each(in_flight_, kResumedAtOnce, has_room, [&](ClientRead read) {
+        (read.kind == ReadKind::local ? local : confirmed).reads.push_back(std::move(read));
+    });
+    dispatch(std::move(confirmed));
+    dispatch(std::move(local));
+}
+
+// Sorts the reads that these answers have not ended by how they continue. Answers arrive in pieces
+// of limited size, so the last reads of the group may have none.
+void GatewayReads::continue_reads(ReadGroup group, const StateRead& state) {
+    const bool were_scanning = group.phase() == ReadPhase::scanning;
+    const bool all_answered = state.answers.size() == group.reads.size();
+    ReadGroup deferred{.request = group.request, .began = group.began};
+    ReadGroup long_scans = deferred, again = deferred, rest = deferred;
+    const auto repeat_in = [this](ReadGroup& next, ClientRead& read) {
+        if (in_flight_.has(read.key)) next.reads.push_back(std::move(read));
+    };
+    for (std::size_t i = 0; i < group.reads.size(); ++i) {
+        ClientRead& read = group.reads[i];
+        if (i >= state.answers.size()) {
+            repeat_in(rest, read);
+        } else if (std::holds_alternative<LaterAnswer>(state.answers[i])) {
+            deferred.reads.push_back(std::move(read));
+        } else if (std::holds_alternative<AskAgain>(state.answers[i])) {
+            repeat_in(again, read);
+        } else if (const auto* part = std::get_if<Unfinished>(&state.answers[i])) {
+            // The tracking of the last change may begin before this read ends.
+            in_flight_.fix_revision(read.key, revision_at(state.applied, state.last_change));
+            read.query = part->rest;
+            repeat_in(part->rest.on_trial ? rest : long_scans, read);
+        }
+    }
+    if (!deferred.reads.empty()) {
+        deferred.enter(ReadPhase::deferred);
+        if (is_abandoned(deferred)) ++abandoned_;
+        await_answers(state.read, std::move(deferred));
+    }
+    if (!long_scans.reads.empty() && scans_.keeps_turn(long_scans))
+        send_to_state(std::move(long_scans));
+    else
+        dispatch(std::move(long_scans), /*resumed=*/!were_scanning);
+    dispatch(std::move(again));
+    dispatch(std::move(rest), /*resumed=*/were_scanning || all_answered);
+}
+
+bool GatewayReads::is_abandoned(const ReadGroup& group) const {
+    return std::ranges::none_of(
+        group.reads, [this](const ClientRead& read) { return in_flight_.has(read.key); });
+}
+
+// Reads whose deadlines have passed must neither keep their places nor keep a slow disk busy.
+void GatewayReads::drop_abandoned() {
+    abandoned_ = 0;
+    for (auto& [number, group] : sent_) {
+        if (group.dropped || !is_abandoned(group)) continue;
+        group.dropped = true;
+        context_.tell(ActorName::state_machine, DropRead{number});
+    }
+}
+
+// ---- questions to the leader
+
+void GatewayReads::add_heartbeat(RequestKey key) {
+    Question& question = next_question(ReadMode::confirm);
+    question.heartbeats.push_back(key);
+    follow_in_traces(question.group, key);
+}
+
+void GatewayReads::add_newest(RequestKey key) {
+    Question& question = next_question(ReadMode::confirm);
+    question.newest.push_back(key);
+    follow_in_traces(question.group, key);
+}
+
+// Traces follow the first request that asked for one, or else the last.
+void GatewayReads::follow_in_traces(ReadGroup& group, RequestKey key) {
+    const InFlightRequest* request = in_flight_.find(key);
+    CHECK(request != nullptr);
+    if (group.traced) return;
+    group.request = request->request;
+    group.traced = request->trace;
+}
+
+void GatewayReads::on_leader_changed(const LeaderChanged& leader) {
+    leader_ = leader;
+    if (!leader.leader) return;
+    paused_ = false;
+    for (auto& [number, question] : std::exchange(asked_, {})) ask_again(std::move(question));
+}
+
+void GatewayReads::on_refused(const ReadRefused& refused) {
+    const auto found = asked_.extract(refused.read);
+    if (found.empty()) return;
+    Question& question = found.mapped();
+    std::optional<client::Failure> failure;
+    if (refused.why == Refusal::busy)
+        failure = {ErrorCode::busy, "too many reads are waiting to be confirmed"};
+    if (refused.why == Refusal::unsupported)
+        failure = {ErrorCode::unsupported, "the leader does not hold a lease"};
+    if (failure) {
+        for (const RequestKey key : std::exchange(question.heartbeats, {}))
+            replies_.give(key, *failure);
+        for (const ClientRead& read : std::exchange(question.group.reads, {}))
+            replies_.give(read.key, *failure);
+    }
+    if (question.size() == 0) return;
+    ask_again(std::move(question));
+    // Without a pause, this node would keep asking one that does not lead.
+    if (!std::exchange(paused_, true)) retry_at(context_.now() + kPauseAfterRefusal);
+}
+
+// The requests of the question join those of the next one.
+void GatewayReads::ask_again(Question question) {
+    Question& next = next_question(question.mode);
+    next.heartbeats.append_range(question.heartbeats);
+    next.newest.append_range(question.newest);
+    next.patience = std::max(next.patience, question.patience);
+    ReadGroup &from = question.group, &to = next.group;
+    to.reads.append_range(std::views::as_rvalue(from.reads));
+    if (from.traced || !to.request) to.request = from.request;
+    to.traced = to.traced || from.traced;
+}
+
+// The machine has not seen these queries, so their clients may send them to another node. The timer
+// ensures another look at those that still have time.
+void GatewayReads::refuse_unconfirmed(Question& question) {
+    constexpr Duration kLookAgainAfter = 100ms;
+    if (!has_machine_) return;
+    std::erase_if(question.group.reads, [&](const ClientRead& read) {
+        const auto* asked = std::get_if<MachineQuery>(&read.query);
+        const InFlightRequest* request = asked ? in_flight_.find(read.key) : nullptr;
+        if (request == nullptr || asked->confirm_within == Duration()) return false;
+        const bool late = context_.now() - request->taken >= asked->confirm_within;
+        if (late)
+            replies_.give(read.key, unconfirmed());
+        else
+            retry_at(context_.now() + kLookAgainAfter);
+        return late;
+    });
+}
+
+client::Failure GatewayReads::unconfirmed() {
+    return {ErrorCode::no_leader,
+            "no leader has confirmed the query in time, so the machine has not received it: send "
+            "it to another node, or again later"};
+}
+
+void GatewayReads::retry_questions() {
+    paused_ = false;
+    std::optional<Moment> next;
+    for (auto it = asked_.begin(); it != asked_.end();) {
+        Question& question = it->second;
+        if (question.again_at > context_.now()) {
+            next = std::min(next.value_or(question.again_at), question.again_at);
+            ++it;
+            continue;
+        }
+        question.patience *= 2;
+        refuse_unconfirmed(question);
+        ask_again(std::move(question));
+        it = asked_.erase(it);
+    }
+    if (next) retry_at(*next);
+}
+
+void GatewayReads::retry_at(Moment when) {
+    if (retry_.running() && retry_at_ <= when) return;
+    CHECK(when >= context_.now());
+    retry_at_ = when;
+    retry_.start(when - context_.now());
+}
+
+// Drops the requests that were answered at their deadlines.
+void GatewayReads::prune(Question& question) const {
+    const auto answered = [this](RequestKey key) { return !in_flight_.has(key); };
+    std::erase_if(question.heartbeats, answered);
+    std::erase_if(question.newest, answered);
+    std::erase_if(question.group.reads, [&](const ClientRead& read) { return answered(read.key); });
 }
 
 client::Failure GatewayReads::expired(bool local) {

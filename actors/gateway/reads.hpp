@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // reads: reads, from the leader's confirmation to the answer of this node's state machine.
 //
+// An ordinary read passes add(), ask_leader(), on_confirmed(), dispatch(), send_to_state() and
+// on_answers(), together with the other reads of its burst. reads/read.hpp has all phases.
+//
 // Owns: the reads that wait for a confirmation, and those that the state machine works on. All
 // waiting reads share one ReadIndex (Diss. §6.4). HEARTBEAT, and the question for the cluster's
 // newest revision, are reads that end with the confirmation. Reads change nothing, so a
@@ -12,29 +15,24 @@
 #include <array>
 #include <functional>
 #include <map>
-#include <optional>
+#include <utility>
 #include <vector>
 
 #include "actors/context.hpp"
 #include "actors/gateway/ids.hpp"
 #include "actors/gateway/options.hpp"
-#include "actors/gateway/requests/connection_queue.hpp"
+#include "actors/gateway/reads/read.hpp"
+#include "actors/gateway/reads/scan_scheduler.hpp"
+#include "actors/gateway/reads/waiting_reads.hpp"
 #include "actors/gateway/requests/in_flight.hpp"
 #include "actors/gateway/requests/replies.hpp"
 #include "actors/timer.hpp"
-#include "base/service_time.hpp"
 #include "base/short_copies.hpp"
 #include "messages/protocol/protocol.hpp"
 
 namespace raftbus {
 
 class GatewayAccess;
-
-// What a read is answered from.
-enum class ReadKind : std::uint8_t {
-    confirmed,  // the state once it has reached the index that the leader named
-    local,      // whatever this node has applied
-};
 
 class GatewayReads {
 public:
@@ -61,10 +59,10 @@ public:
     void on_confirmed(const ReadIndexReply& reply, const Envelope& envelope);
     void on_refused(const ReadRefused& refused);
     void on_answers(const StateRead& state);
-    // Clients have read replies, so their parked reads may continue.
+    // Clients have read replies, so the reads that wait for room may continue.
     void on_room();
     // Returns true if a scan was refused for overload just now.
-    bool overloaded() const { return context_.now() < overloaded_until_; }
+    bool overloaded() const { return scans_.overloaded(); }
 
     // These two answer a QUERY, and LEASES or a RENEW.
     void give_query(RequestKey key, const client::QueryReply& reply);
@@ -78,95 +76,46 @@ public:
     static client::Failure unconfirmed();
 
     // Returns the number of reads that wait because the state machine has too many groups.
-    std::size_t held_back() const { return put_off_[0].reads.size() + put_off_[1].reads.size(); }
+    std::size_t held_back() const { return waiting_.count(ReadPhase::awaits_place); }
 
 private:
-    // Reads that are confirmed together.
-    struct Group {
+    // The requests that one ReadIndex confirms.
+    struct Question {
+        ReadGroup group;
         std::vector<RequestKey> heartbeats;
         std::vector<RequestKey> newest;
-        std::vector<RequestKey> reads;
-        std::vector<Query> queries;  // one for each of `reads`
-        RequestId request;           // the first that asked for a trace, or else the last
-        bool traced = false;         // `request` asked for a trace
-        Duration patience{};  // how long to wait for the confirmation; 0 until it is asked for
-        bool empty() const { return size() == 0; }
-        std::size_t size() const { return heartbeats.size() + newest.size() + reads.size(); }
-        RAFTBUS_STATE(heartbeats, newest, reads, queries, request, traced, patience);
-    };
-    struct Asked {
-        Group group;
-        ReadMode mode;
-        Moment again_at;  // when to ask again
-        RAFTBUS_STATE(group, mode, again_at);
-    };
-    // The limit against which a group counts while the state machine has it.
-    enum class Place : std::uint8_t {
-        plain,      // The group has had no answer yet.
-        scans,      // Likewise, but each of its reads may take a whole turn.
-        long_read,  // The group is one read that needs many turns.
-        slow,       // The group waits for the disk or a deletion, and has no limit of its own.
-    };
-    struct Reading {
-        std::vector<RequestKey> reads;
-        std::vector<Query> queries;  // one for each of `reads`
-        LogIndex at;
-        ReadKind kind = ReadKind::confirmed;
-        RequestId request = {};  // that traces follow; 0: several groups were joined
-        Place place = Place::plain;
-        bool dropped = false;  // A DropRead was sent.
-        Moment began = {};     // When the scans or the long read have left their queue.
-        RAFTBUS_STATE(reads, queries, at, kind, request, place, dropped, began);
+        // These three fields are set when the question is asked.
+        ReadMode mode{};
+        Duration patience{};  // The time to wait for the confirmation. It doubles with each retry.
+        Moment again_at;
+        std::size_t size() const { return group.reads.size() + heartbeats.size() + newest.size(); }
+        RAFTBUS_STATE(group, heartbeats, newest, mode, patience, again_at);
     };
 
-    // A read that waits for the turn of its connection.
-    struct Queued {
-        RequestKey key;
-        Query query;
-        LogIndex at;  // The read is answered once this index is applied.
-        ReadKind kind = ReadKind::confirmed;
-        bool refusable = false;  // A refusal would waste no considerable work.
-        RAFTBUS_STATE(key, query, at, kind, refusable);
-    };
-    using Queue = ConnectionQueue<Queued>;
-    // The reads that wait for Place::scans, or for Place::long_read.
-    struct ScanQueue {
-        Queue waiting;
-        ServiceTime time;
-        RAFTBUS_STATE(waiting, time);
-    };
-
-    static constexpr std::size_t kPlaceCount = 4;
-
-    Group& waiting(ReadMode mode) { return waiting_[static_cast<std::size_t>(mode)]; }
-    std::size_t& places_taken(ReadKind kind, Place place) {
-        return places_taken_[static_cast<std::size_t>(kind) * kPlaceCount +
-                             static_cast<std::size_t>(place)];
+    Question& next_question(ReadMode mode) { return next_questions_[std::to_underlying(mode)]; }
+    bool has_place(ReadKind kind) const {
+        return places_taken_[kind, ReadPhase::reading] < groups_max_;
     }
-    ScanQueue& queue_for(ReadKind kind, Place place) {
-        return (place == Place::scans ? scans_ : long_reads_)[static_cast<std::size_t>(kind)];
-    }
-    void await_answer(ReadNumber number, Reading reading);
-    void note(Group& group, RequestKey key);
-    void ask(ReadMode mode);
-    void read(Group group, LogIndex at, ReadKind kind);
-    void send(Reading reading, bool resumed = false);
-    void queue_scans(Reading& reading, bool resumed);
-    void send_scans(ReadKind kind, Place place);
-    void continue_unfinished(Reading unfinished, const Reading& before);
-    void tell(Reading reading);
-    void give(RequestKey key, const StateRead& state, const Answer& answer, ReadKind kind);
-    void park_if_full(Reading& reading);
-    void put_off(Reading reading);
-    void send_put_off();
+
+    void ask_leader(Question question, ReadMode mode);
+    void dispatch(ReadGroup group, bool resumed = false);
+    void send_to_state(ReadGroup group);
+    void await_answers(ReadNumber number, ReadGroup group);
+    void give_answer(const ClientRead& read, const Answer& answer, const StateRead& state);
+
+    void send_scans();
+    void fill_free_places();
+    void remove_reads_without_room(ReadGroup& group);
+    void continue_reads(ReadGroup group, const StateRead& state);
+    bool is_abandoned(const ReadGroup& group) const;
     void drop_abandoned();
-    void wait_again(Asked asked);
-    void hold();
-    void refuse_unconfirmed(Group& group);
-    void prune(Group& group) const;
-    void prune(std::vector<RequestKey>& reads, std::vector<Query>& queries) const;
+
+    void follow_in_traces(ReadGroup& group, RequestKey key);
+    void ask_again(Question question);
+    void refuse_unconfirmed(Question& question);
+    void retry_questions();
     void retry_at(Moment when);
-    void retry();
+    void prune(Question& question) const;
 
     Context& context_;
     InFlight& in_flight_;
@@ -177,28 +126,25 @@ private:
     const bool has_machine_;
     GatewayAccess* access_ = nullptr;  // The gateway sets it before its first turn.
     Newest newest_;
+
+    // Each read is in one of these, according to its phase.
+    ReadGroup local_;                         // The local reads of this burst.
+    std::array<Question, 2> next_questions_;  // by ReadMode
+    std::map<ReadNumber, Question> asked_;    // The leader has yet to answer these questions.
+    WaitingReads waiting_{in_flight_};
+    std::map<ReadNumber, ReadGroup> sent_;  // The state machine has yet to answer these groups.
+
+    PhaseTable<std::size_t> places_taken_;  // The number of groups in sent_.
+    ScanScheduler scans_;
     LeaderChanged leader_;
-    std::array<Group, 2> waiting_;  // by ReadMode
-    Group local_;
-    std::map<ReadNumber, Asked> asked_;
-    std::map<ReadNumber, Reading> reading_;  // the state machine has yet to answer them
-    std::array<Reading, 2> put_off_;         // until it has answered some; by ReadKind
-    std::size_t prune_at_ = InFlight::kPruneFrom;
-    Queue parked_;                    // The clients of these reads have too many unread replies.
-    std::array<ScanQueue, 2> scans_;  // The reads of many keys and users' queries, by ReadKind.
-    std::array<ScanQueue, 2> long_reads_;  // The scans that have proved long, likewise.
-    Moment overloaded_until_;
-    // The number of groups in reading_, by ReadKind and Place.
-    std::array<std::size_t, 2 * kPlaceCount> places_taken_{};
     ReadNumber last_read_;
     std::size_t expired_ = 0;    // answered at their deadline since the last prune
     std::size_t abandoned_ = 0;  // The reads that have expired since the last drop_abandoned().
-    bool held_ = false;          // after a refusal nothing is asked until the timer fires
-    Timer retry_;                // runs while held_, and while a confirmation is awaited
+    bool paused_ = false;        // after a refusal nothing is asked until the timer fires
+    Timer retry_;                // runs while paused_, and while a confirmation is awaited
     Moment retry_at_;            // when it fires, if it runs
-    RAFTBUS_STATE(leader_, waiting_, local_, asked_, reading_, put_off_, prune_at_, parked_, scans_,
-                  long_reads_, overloaded_until_, places_taken_, last_read_, expired_, abandoned_,
-                  held_, retry_, retry_at_);
+    RAFTBUS_STATE(local_, next_questions_, asked_, waiting_, sent_, places_taken_, scans_, leader_,
+                  last_read_, expired_, abandoned_, paused_, retry_, retry_at_);
 };
 
 }  // namespace raftbus

@@ -341,7 +341,7 @@ mutate(pin_covers_all_keys storage/kv/history/pinned_keys.hpp
 mutate(count_has_later_revision actors/gateway/reads.cpp
     REPLACE [[revision_at(state.applied, state.last_change)]] BY [[StoreRevision()]])
 mutate(slow_reads_block_others actors/gateway/reads.cpp
-    REPLACE [[later.place = Place::slow;]])
+    REPLACE [[deferred.enter(ReadPhase::deferred);]] BY [[deferred.enter(ReadPhase::reading);]])
 mutate(retried_lock_withdrawn etcd/services/locks.cpp
     AFTER [[.if_revision =]] REPLACE created_ BY [[std::optional<std::uint64_t>()]])
 
