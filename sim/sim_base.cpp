@@ -276,9 +276,12 @@ public:
         for (std::size_t i = 1; i < parts_.size(); ++i) sizes.push_back(parts_[i].size());
         return sizes;
     }
-    std::string take(std::size_t attachment) override {
+    std::string read(std::size_t attachment) const override {
         return std::string(parts_.at(1 + attachment));
     }
+    // The attachments are in memory, so no file has this name.
+    std::string path(std::size_t attachment) const override { return std::to_string(attachment); }
+    std::string take(std::size_t attachment) override { return read(attachment); }
 
 private:
     const bool fits_;

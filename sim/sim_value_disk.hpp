@@ -39,6 +39,10 @@ public:
     bool sideload(FileNumber file, std::string_view bytes) override {
         return disk_.has_room(bytes.size()) && write(file, bytes, 0);
     }
+    // A received snapshot is not on the simulated disk, so its files take their room only now.
+    bool adopt(FileNumber file, const std::string&, std::string_view bytes) override {
+        return write(file, bytes, 0);
+    }
     void retire(FileNumber segment) override {
         disk_.move(segment_name(segment), value_file_name(segment));
     }

@@ -56,7 +56,11 @@ class ReceivedAttachments {
 public:
     virtual ~ReceivedAttachments() = default;
     virtual std::vector<std::uint64_t> sizes() const = 0;
-    // Once for each: it no longer takes room afterwards. Throws StateDamaged.
+    // Returns the bytes that its file holds. Throws StateDamaged.
+    virtual std::string read(std::size_t attachment) const = 0;
+    // Returns the path of that file, which is not durable. The caller may move the file away.
+    virtual std::string path(std::size_t attachment) const = 0;
+    // Like read(), but removes the file, so that it no longer takes room.
     virtual std::string take(std::size_t attachment) = 0;
 };
 

@@ -126,6 +126,15 @@ FilePin ValueFiles::write(std::string_view bytes, std::uint64_t besides) {
     return add(number, bytes.size(), /*in_log=*/false);
 }
 
+FilePin ValueFiles::adopt(const std::string& path, std::string_view bytes) {
+    CHECK(!bytes.empty());
+    CHECK(bytes.size() <= UINT32_MAX, "offsets have 32 bits");
+    const FileNumber number = next_own_++;
+    if (!disk_->adopt(number, path, bytes)) return nullptr;
+    const std::lock_guard guard(mutex_);
+    return add(number, bytes.size(), /*in_log=*/false);
+}
+
 void ValueFiles::sweep() {
     std::vector<File> gone;
     {

@@ -15,6 +15,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "storage/values/value_disk.hpp"
@@ -64,6 +65,9 @@ public:
     virtual void read(std::vector<ValueRead> reads) const;
     // Makes a value file, durably. Null if the disk has no room for it and `besides` bytes.
     virtual FilePin write(std::string_view bytes, std::uint64_t besides);
+    // Turns the file at `path`, which holds `bytes`, into a value file, durably. Null if the disk
+    // has no room.
+    virtual FilePin adopt(const std::string& path, std::string_view bytes);
     // Removes the value files that nobody has pinned. Not before the state has pinned its own.
     virtual void sweep();
 

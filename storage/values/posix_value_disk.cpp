@@ -108,6 +108,21 @@ public:
         return false;
     }
 
+    bool adopt(FileNumber file, const std::string& from, std::string_view bytes) override {
+        CHECK(disk_, "this directory is only read");
+        int error = sync_data(from);
+        if (error == 0 && std::rename(from.c_str(), path(value_file_name(file)).c_str()) != 0)
+            error = errno;
+        if (error == EXDEV) {
+            if (::unlink(from.c_str()) != 0) posix::fail("cannot remove", from, errno);
+            return write(file, bytes, 0);
+        }
+        if (is_shortage(error)) return false;
+        if (error != 0) posix::fail("cannot sync and rename", from, error);
+        sync_names();
+        return true;
+    }
+
     void retire(FileNumber segment) override {
         CHECK(disk_, "this directory is only read");
         const std::string name = path(segment_name(segment));
@@ -238,7 +253,16 @@ private:
         }
     }
 
-    // Both return 0 once the bytes are durable, or the error.
+    // The disk is full, or no more files can be opened. Both conditions may pass.
+    static bool is_shortage(int error) {
+        return posix::no_room(error) || error == EMFILE || error == ENFILE;
+    }
+
+    // These three return 0 once the bytes are durable, or the error.
+    static int sync_data(const std::string& file) {
+        const posix::Fd fd(::open(file.c_str(), O_WRONLY | O_CLOEXEC));
+        return fd && ::fdatasync(fd.get()) == 0 ? 0 : errno;
+    }
     static int write_steadily(int fd, std::string_view bytes) {
         if (const int error = posix::write_steadily(fd, 0, bytes)) return error;
         return ::fdatasync(fd) == 0 ? 0 : errno;
@@ -259,7 +283,7 @@ private:
             fd && ::fallocate(fd.get(), 0, 0, static_cast<off_t>(bytes.size())) == 0 ? 0 : errno;
         if (fd && (error == 0 || error == EOPNOTSUPP)) error = fill(fd.get(), bytes);
         if (fd && error != 0) ::unlink(name.c_str());
-        if (posix::no_room(error) || error == EMFILE || error == ENFILE) return false;
+        if (is_shortage(error)) return false;
         if (error != 0) posix::fail("cannot write", name, error);
         sync_names();
         return true;

@@ -68,18 +68,22 @@ std::shared_ptr<Attachments> pack_values(KvBase& base, std::shared_ptr<ValueFile
                                                std::move(values));
 }
 
-// Each attachment becomes a value file, with its table. Throws StateDamaged.
+// The file of each attachment is verified and becomes a value file, with its table. Throws
+// StateDamaged.
 Status adopt_packed_values(KvBase& incoming, ReceivedAttachments& attachments, ValueFiles* files,
                            std::vector<FilePin>& pins) {
     const Error no_space{"no disk space for its large values"};
     PackedValues values;
     for (const std::uint64_t size : attachments.sizes()) {
         if (size > kAttachmentBytesMax) return Error{"one of its attachments is too large"};
-        const std::string bytes = attachments.take(pins.size());
+        const std::size_t attachment = pins.size();
+        const std::string bytes = attachments.read(attachment);
         values.load(bytes, bytes.size());
-        for (const ValueRef& ref : values.values_of(pins.size()))
+        for (const ValueRef& ref : values.values_of(attachment))
             verify_value(ref, std::string_view(bytes).substr(ref.place.offset, ref.size));
-        if (!pins.emplace_back(files ? files->write(bytes, 0) : nullptr)) return no_space;
+        FilePin pin = files ? files->adopt(attachments.path(attachment), bytes) : nullptr;
+        if (!pin) return no_space;
+        pins.push_back(std::move(pin));
     }
     const auto move = [&](ValueRef& ref) {
         ref.place = values.place_of(ref);

@@ -37,6 +37,10 @@ public:
     virtual bool write(FileNumber file, std::string_view bytes, std::uint64_t besides) = 0;
     // The same for what a client writes: never into the reserve, and at a gentle pace.
     virtual bool sideload(FileNumber file, std::string_view bytes) = 0;
+    // Moves the file at `path`, which holds `bytes`, into this directory as a value file, durable
+    // with its name. Only a file on another file system is written again. False, with no value file
+    // left behind, if the disk has no room. A crash may leave the file under either name.
+    virtual bool adopt(FileNumber file, const std::string& path, std::string_view bytes) = 0;
     // Turns a segment into a value file, atomically and durably.
     virtual void retire(FileNumber segment) = 0;
     virtual void remove(FileNumber file, OldFile how) = 0;

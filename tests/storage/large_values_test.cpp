@@ -352,6 +352,116 @@ TEST(ValuesInSnapshots, OneThatChangedOnTheWayIsRefused) {
     EXPECT_EQ(to.file_bytes(), 0U);
 }
 
+// A snapshot with two value files has arrived at a node that has a large value of its own.
+struct ReceivedValues : ::testing::Test {
+    ReceivedValues() {
+        for (const char* key : {"a", "b", "c"}) from.write(set(key, large(*key, 3'000)));
+        from.flush();
+        snapshot = from.state->make_snapshot();
+        to.write(set("old", large('o')));
+        to.flush();
+        receive();
+    }
+    void receive() {
+        incoming = to.state->receive_snapshot();
+        EXPECT_TRUE(incoming->append(snapshot->read(0, snapshot->size())));
+    }
+    std::string received_file(FileNumber number) const {
+        return to.path() + "/state-incoming/" + value_file_name(number);
+    }
+    void damage_last_file() const {
+        std::fstream file(received_file(1), std::ios::in | std::ios::out | std::ios::binary);
+        EXPECT_TRUE(file.seekp(-1, std::ios::end).put('?'));
+    }
+    Status install() {
+        Status done = to.state->begin_install(std::move(incoming), snapshot->last())();
+        to.state->end_install(done.ok());
+        return done;
+    }
+    void expect_new_state() {
+        for (const char* key : {"a", "b", "c"}) EXPECT_EQ(to.get(key), large(*key, 3'000));
+        EXPECT_EQ(to.get("old"), "-");
+    }
+    void expect_only_old_state() {
+        to.values().files()->sweep();
+        EXPECT_EQ(to.file_bytes(), ValueStore::kSegmentBytes);
+        EXPECT_EQ(to.get("old"), large('o'));
+        EXPECT_EQ(to.get("a"), "-");
+    }
+
+    ValueStore from{kKnowsPackedValues}, to{kKnowsPackedValues};
+    std::shared_ptr<Snapshot> snapshot;
+    std::unique_ptr<IncomingSnapshot> incoming;
+};
+
+TEST_F(ReceivedValues, AreNotWrittenAgain) {
+    // The links keep the file system from giving the same inodes to new files.
+    const testing::TempDirectory links;
+    const std::string first = links.path() + "/first", last = links.path() + "/last";
+    std::filesystem::create_hard_link(received_file(0), first);
+    std::filesystem::create_hard_link(received_file(1), last);
+    ASSERT_TRUE(install());
+    EXPECT_TRUE(std::filesystem::equivalent(to.file_of("a"), first));
+    EXPECT_TRUE(std::filesystem::equivalent(to.file_of("c"), last));
+    to.open();
+    expect_new_state();
+    to.values().files()->sweep();
+    EXPECT_EQ(to.file_bytes(),
+              std::filesystem::file_size(first) + std::filesystem::file_size(last));
+    EXPECT_EQ(to.values().usage().files, to.file_bytes());
+}
+
+TEST_F(ReceivedValues, ADamagedFileIsRefusedAndTheNextAttemptSucceeds) {
+    damage_last_file();
+    const Status refused = install();
+    ASSERT_FALSE(refused);
+    EXPECT_TRUE(refused.error().message.contains("wrong checksum")) << refused.error().message;
+    expect_only_old_state();
+    receive();
+    ASSERT_TRUE(install());
+    expect_new_state();
+}
+
+TEST_F(ReceivedValues, AShortenedFileIsRefused) {
+    std::filesystem::resize_file(received_file(1), 1'000);
+    EXPECT_FALSE(install());
+    expect_only_old_state();
+}
+
+TEST_F(ReceivedValues, ARestartRemovesTheFilesOfAnAbandonedInstallation) {
+    damage_last_file();
+    ASSERT_FALSE(install());
+    ASSERT_GT(to.file_bytes(), ValueStore::kSegmentBytes) << "the first file was adopted";
+    to.open();
+    expect_only_old_state();
+}
+
+TEST_F(ReceivedValues, LeaveTheFilesAloneThatABackupHasPinned) {
+    ASSERT_TRUE(install());
+    const auto backup = to.state->make_snapshot();
+    const std::string pinned = to.file_of("a");
+    receive();
+    ASSERT_TRUE(install());
+    to.values().files()->sweep();
+    EXPECT_NE(to.file_of("a"), pinned);
+    EXPECT_TRUE(backup->read(0, backup->size()).ends_with(large('c', 3'000)));
+    expect_new_state();
+}
+
+TEST(AdoptedFile, IsCopiedFromAnotherFileSystem) {
+    ValueStore store;
+    const std::string bytes = large('a');
+    std::string path = "/dev/shm/raftbus-test-XXXXXX";
+    if (!posix::Fd(::mkstemp(path.data()))) GTEST_SKIP() << "/dev/shm is not writable";
+    std::ofstream(path) << bytes;
+    const FilePin pin = store.values().files()->adopt(path, bytes);
+    EXPECT_FALSE(std::filesystem::remove(path)) << "the original is gone";
+    ASSERT_TRUE(pin);
+    std::string stored;
+    std::ifstream(store.path() + "/" + value_file_name(pin->number)) >> stored;
+    EXPECT_EQ(stored, bytes);
+}
+
 TEST(RottenValue, IsNamedAndNeitherServedNorCopiedNorSent) {
     ValueStore store;
     store.write(set("a", large('a')));

@@ -109,6 +109,12 @@ public:
     std::vector<std::uint64_t> sizes() const override {
         return witness_.ask("attachments.sizes", [&] { return real_->sizes(); });
     }
+    std::string read(std::size_t which) const override {
+        return witness_.ask("attachments.read", [&] { return real_->read(which); }, which);
+    }
+    std::string path(std::size_t which) const override {
+        return witness_.ask("attachments.path", [&] { return real_->path(which); }, which);
+    }
     std::string take(std::size_t which) override {
         return witness_.ask("attachments.take", [&] { return real_->take(which); }, which);
     }

@@ -43,6 +43,9 @@ public:
     FilePin write(std::string_view bytes, std::uint64_t besides) override {
         return one_pin("files.write", [&] { return real_->write(bytes, besides); }, bytes, besides);
     }
+    FilePin adopt(const std::string& path, std::string_view bytes) override {
+        return one_pin("files.adopt", [&] { return real_->adopt(path, bytes); }, path, bytes);
+    }
     void sweep() override {
         witness_.tell("files.sweep", [&] { real_->sweep(); });
     }

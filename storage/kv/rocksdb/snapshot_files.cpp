@@ -252,15 +252,24 @@ std::vector<std::uint64_t> DirectoryIntake::sizes() const {
     return sizes;
 }
 
-std::string DirectoryIntake::take(std::size_t attachment) {
+std::string DirectoryIntake::read(std::size_t attachment) const {
     const auto part = std::ranges::find(parts_, value_file_name(attachment), &Part::name);
     CHECK(part != parts_.end(), "sizes() says how many there are");
-    const std::string path = directory_ + "/" + part->name;
     std::string bytes(part->size, '\0');
-    if (!std::ifstream(path, std::ios::binary)
+    if (!std::ifstream(path(attachment), std::ios::binary)
              .read(bytes.data(), static_cast<std::streamsize>(bytes.size())))
-        throw StateDamaged(path + " cannot be read to its end");
-    if (::unlink(path.c_str()) != 0) cannot("remove", path, errno);
+        throw StateDamaged(path(attachment) + " cannot be read to its end");
+    return bytes;
+}
+
+std::string DirectoryIntake::path(std::size_t attachment) const {
+    return directory_ + "/" + value_file_name(attachment);
+}
+
+std::string DirectoryIntake::take(std::size_t attachment) {
+    std::string bytes = read(attachment);
+    const std::string file = path(attachment);
+    if (::unlink(file.c_str()) != 0) cannot("remove", file, errno);
     return bytes;
 }
 

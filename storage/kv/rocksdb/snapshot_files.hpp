@@ -90,6 +90,8 @@ public:
     // Makes all files durable, except attachments. The error says what is wrong with the bytes.
     Status finish();
     std::vector<std::uint64_t> sizes() const override;
+    std::string read(std::size_t attachment) const override;
+    std::string path(std::size_t attachment) const override;
     std::string take(std::size_t attachment) override;
     const std::string& directory() const { return directory_; }
 

@@ -193,6 +193,41 @@ class LargeValues(unittest.TestCase):
                                 value = client.done("GET", key=key)["value"]
                                 self.assertTrue(any(value == value_of(key, v) for v in versions[key]), key)
 
+    @unittest.skipIf(volatile_disk.missing(), volatile_disk.missing())
+    def test_a_power_cut_during_or_after_an_installation_loses_nothing(self) -> None:
+        with tempfile.TemporaryDirectory(prefix="raftbus-disk-tools-") as tools:
+            program, _ = volatile_disk.build(pathlib.Path(tools))
+            for installed in (False, True):
+                with self.subTest(installed=installed), volatile_disk.VolatileDisk(program, "ext4", 512, False) as disk:
+                    self.install_and_cut(disk, installed)
+
+    def install_and_cut(self, disk: volatile_disk.VolatileDisk, installed: bool) -> None:
+        """Cuts a follower's power once it has adopted its first value file, or has installed the whole snapshot."""
+        cluster = Cluster(3, SMALL)
+        late = cluster.node(3)
+        late.data = disk.path / "n3"
+        with cluster:
+            cluster.wait_for_version(ready(cluster))
+            late.kill()
+            write(cluster, ready(cluster), KEYS)
+            cluster.wait_until_equal()
+            for number in (1, 2):
+                self.assertTrue(cluster.ask(number, "SNAPSHOT")["ok"])
+            cluster.kill_all()  # The nodes then no longer have the entries in memory either.
+            cluster.start()
+            eventually(lambda: copies(late), "the follower adopts a value file")
+            if installed:
+                late.wait_for_line("installed a snapshot")
+            disk.cut()
+            late.kill()
+            disk.restore()
+            late.log.unlink()
+            cluster.start(3)
+            ready(cluster)
+            cluster.wait_until_equal()
+            self.assert_holds(cluster, 3, KEYS)
+            self.assertNotIn("damaged", late.log.read_text(), "a repair would hide the loss")
+
     def overwrite_until_cut(self, cluster, disk, versions):
         """Some keys are overwritten often and others seldom, so files do not become empty."""
         stop = threading.Event()

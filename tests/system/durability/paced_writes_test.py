@@ -44,7 +44,7 @@ class PacedWrites(unittest.TestCase):
                        env=os.environ | environment, capture_output=True, check=True)
 
         syncs = [line.split(" ", 1) for line in record.read_text().splitlines()]
-        for part in "n1/state/", "n3/state-incoming/", "n3/val-", "saved.rbb":
+        for part in "n1/state/", "n3/state-incoming/0", "n3/state-incoming/val-", "saved.rbb":
             with self.subTest(part):
                 sizes = [int(size) for size, path in syncs if part in path]
                 self.assertGreaterEqual(sum(sizes), DATA_BYTES)

@@ -222,7 +222,7 @@ class Replay(unittest.TestCase):
         self.assertEqual(file.stat().st_mode & 0o777, 0o600)
         machine = ["replay", file, "--actor", "state_machine"]
         plain = self.cli(*machine, "-v")
-        self.assertLessEqual({"base.adopts", "base.install", "files.write", "files.read", "cursor.value", "base.write", "audit.append"},
+        self.assertLessEqual({"base.adopts", "base.install", "files.adopt", "files.read", "cursor.value", "base.write", "audit.append"},
                              set(re.findall(r"asks (\S+)", plain)))
         self.assertNotIn("vermilion", plain)
         self.assertRegex(self.cli(*machine, "-v", "--values"), r"asks base.(load|find_cached) .*vermilion")
