@@ -44,7 +44,8 @@ class Run:
 
     def step(self, name: str, endpoint: str, *words: object) -> None:
         before = self._used()
-        subprocess.run([self.program, *map(str, words), "-e", endpoint, "-t", "10m"], check=True, stdout=subprocess.DEVNULL)
+        command = [self.program, *map(str, words), "-e", endpoint, "-t", "10m"]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
         self.seconds[name] = self._used() - before
 
     def _used(self) -> float:
