@@ -6,8 +6,9 @@ foreach(name dom dialogs theme format bytes diff server router login permissions
              chart charts overview pager history editor keys leases
              timeline recording pictures listing requests panels player main)
     file(READ ${CMAKE_CURRENT_LIST_DIR}/${name}.js part)
-    # The browser needs no JSDoc comments.
+    # The browser needs neither JSDoc comments nor lines that are only a comment.
     string(REGEX REPLACE "/\\*\\*[^*]*\\*+([^*/][^*]*\\*+)*/" "" part "${part}")
+    string(REGEX REPLACE "\n *//[^\n]*" "" part "${part}")
     string(APPEND script "${part}")
 endforeach()
 file(READ ${CMAKE_CURRENT_LIST_DIR}/index.html html)
