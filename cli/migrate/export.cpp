@@ -103,8 +103,8 @@ Exit run_export(Session& session) {
     std::optional<WholeFile> file;
     if (path != "-") file.emplace(path, session.options.on("force"));
     const WriteText write = [&](std::string_view text) {
-        if (!file) return write_to_stdout(session.output, text);
         throw_if_interrupted();
+        if (!file) return write_to_stdout(session.output, text);
         file->add(text);
     };
     // The reader of a stream may pause for any time, but the node's view holds disk space and ends.
@@ -135,7 +135,8 @@ Verb export_verb() {
             "those. The first line also has first, and the last line last, so that import notices "
             "a cut.\n"
             "FILE appears once it is complete and on disk, and only you can read it. Without FILE, "
-            "or with -, the output goes to stdout.",
+            "or with -, the output goes to stdout. A cluster's keys then pass through a temporary "
+            "file of the output's size, so that the reader may pause for any time.",
         .options =
             {{.name = "prefix", .value = "PREFIX", .help = "export only keys with this prefix"},
              {.name = "backup", .value = "FILE", .help = "read this backup instead of the cluster"},

@@ -54,6 +54,12 @@ class Exports(WithClusters):
             assert cut.stdout
             cut.stdout.read(1)
         self.assertEqual((blocked.returncode, cut.returncode), (0, -signal.SIGPIPE))
+        with subprocess.Popen(self.command(cluster, "export"), stdout=subprocess.PIPE) as ended:
+            assert ended.stdout
+            ended.stdout.read(1)
+            ended.terminate()
+            self.assertLess(len(ended.stdout.readlines()), 7)
+        self.assertEqual(ended.returncode, 128 + signal.SIGTERM)
 
     def test_a_piece_can_be_repeated_until_its_view_is_closed(self) -> None:
         cluster = self.cluster()
