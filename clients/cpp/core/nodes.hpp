@@ -70,8 +70,8 @@ public:
 
     // Why no link works: "db1:7238 (connection refused), …". It may block, as Link::trouble().
     Trouble trouble(std::string_view at = {});
-    // The same as a failure: refusal(), or Code::unreachable; without standing links,
-    // Code::unauthorized for keys.
+    // Returns refusal() if there is one, or else trouble() with Code::unreachable. Without standing
+    // links, trouble with keys has Code::unauthorized instead.
     Failure why_none(std::string_view at = {});
 
 private:
