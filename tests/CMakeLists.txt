@@ -32,7 +32,8 @@ function(raftbus_test name)
         set(discovery ${name} TEST_PREFIX ${name}. NO_PRETTY_VALUES NO_PRETTY_TYPES
             DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
         gtest_discover_tests(${discovery} TEST_FILTER *-${ARG_SEEDS}
-            PROPERTIES LABELS ${ARG_SUITE} TIMEOUT 600 ${ARG_PROPERTIES})
+            PROPERTIES LABELS ${ARG_SUITE} TIMEOUT 600 ${ARG_PROPERTIES}
+            ENVIRONMENT_MODIFICATION TSAN_OPTIONS=set:suppressions=${PROJECT_SOURCE_DIR}/tests/ctest/tsan_suppressions.txt)
         if(ARG_SEEDS)
             gtest_discover_tests(${discovery} TEST_FILTER ${ARG_SEEDS} PROPERTIES LABELS seeds TIMEOUT 1800)
         endif()

@@ -471,7 +471,7 @@ if [[ ${1:-} == races ]]; then
     source launch/jobs.sh
     cmake --preset tsan >/dev/null
     cmake --build --preset tsan --target raftbus -j "$(build_jobs)"
-    TSAN_OPTIONS=suppressions=$PWD/tests/system/process/tsan_suppressions.txt RAFTBUS_BIN=$PWD/build/tsan/raftbus \
+    TSAN_OPTIONS=suppressions=$PWD/tests/ctest/tsan_suppressions.txt RAFTBUS_BIN=$PWD/build/tsan/raftbus \
         RAFTBUS_WHOLE_NODE_SECONDS=${2:-60} exec "$python" tests/system/run.py whole_node_test
 fi
 

@@ -25,7 +25,7 @@ system)
     python=python3
     python3 -c 'import zmq, msgpack' 2>/dev/null || python=/usr/bin/python3
     export ASAN_OPTIONS=${ASAN_OPTIONS:-quarantine_size_mb=8}
-    export TSAN_OPTIONS=${TSAN_OPTIONS:-suppressions=$PWD/tests/system/process/tsan_suppressions.txt}
+    export TSAN_OPTIONS=${TSAN_OPTIONS:-suppressions=$PWD/tests/ctest/tsan_suppressions.txt}
     exec "$python" -u tests/system/run.py --filter "${RAFTBUS_TEST_FILTER:-.}" "$@"
     ;;
 bats) exec bats --tap --filter "${RAFTBUS_TEST_FILTER:-.}" "$@" ;;
