@@ -13,9 +13,9 @@
 #include "messages/protocol/field.hpp"
 #include "messages/raft/versions.hpp"
 #include "node/http/trouble.hpp"
-#include "observe/health/diagnosis_text.hpp"
-#include "observe/health/final_diagnosis.hpp"
 #include "observe/health/questions.hpp"
+#include "observe/why/diagnosis_text.hpp"
+#include "observe/why/final_diagnosis.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -15,8 +15,8 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
-#include "observe/health/diagnosis.hpp"
-#include "observe/health/diagnosis_text.hpp"
+#include "observe/why/diagnosis.hpp"
+#include "observe/why/diagnosis_text.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -16,8 +16,8 @@
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
-#include "observe/health/final_diagnosis.hpp"
 #include "observe/health/lag.hpp"
+#include "observe/why/final_diagnosis.hpp"
 
 namespace raftbus::cli {
 namespace {

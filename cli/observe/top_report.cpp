@@ -10,7 +10,7 @@
 #include "base/program/display.hpp"
 #include "base/program/parsing/values.hpp"
 #include "messages/protocol/field.hpp"
-#include "observe/health/diagnosis_text.hpp"
+#include "observe/why/diagnosis_text.hpp"
 
 namespace raftbus::cli {
 namespace {

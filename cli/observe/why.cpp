@@ -12,10 +12,10 @@
 #include "base/program/terminal/flow.hpp"
 #include "cli/observe/why_key.hpp"
 #include "messages/text.hpp"
-#include "observe/health/diagnosis_text.hpp"
-#include "observe/health/final_diagnosis.hpp"
 #include "observe/trace/brief.hpp"
 #include "observe/why/chain.hpp"
+#include "observe/why/diagnosis_text.hpp"
+#include "observe/why/final_diagnosis.hpp"
 
 namespace raftbus::cli {
 namespace {

@@ -13,9 +13,9 @@
 #include "messages/text.hpp"
 #include "observe/health/busiest.hpp"
 #include "observe/health/connections.hpp"
-#include "observe/health/diagnosis.hpp"
 #include "observe/trace/draw.hpp"
 #include "observe/trace/names.hpp"
+#include "observe/why/diagnosis.hpp"
 
 namespace raftbus::observe::page {
 namespace {

@@ -4,8 +4,8 @@
 // Owns: which incidents are worth a finding, and their order. Must not know: where they are shown.
 #pragma once
 
-#include "observe/health/finding.hpp"
 #include "observe/why/evidence.hpp"
+#include "observe/why/finding.hpp"
 
 namespace raftbus::observe {
 

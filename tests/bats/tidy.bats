@@ -60,6 +60,10 @@ includes() {
     grep -rl '#include "storage/kv/apply/' storage | grep -v '^storage/kv/apply/' | only storage/kv/layers.{cpp,hpp}
 }
 
+@test "what measures a cluster includes nothing of what explains it" {
+    grep -rn '#include "observe/why/' observe/health | none
+}
+
 @test "the client libraries include nothing of the server" {
     grep -rnE '#include "(storage|actors|bus)/' clients | none
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "observe/health/diagnosis.hpp"
+#include "observe/why/diagnosis.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

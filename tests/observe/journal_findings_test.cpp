@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "observe/health/diagnosis.hpp"
-#include "observe/health/diagnosis_text.hpp"
+#include "observe/why/diagnosis.hpp"
+#include "observe/why/diagnosis_text.hpp"
 
 namespace raftbus::observe {
 namespace journal_findings_test {

@@ -160,7 +160,7 @@ class Diagnosis(unittest.TestCase):
         eventually(lambda: text in Tab.overview.findings(link, kind), f"the browser shows {kind}")
 
     def test_each_kind_of_the_manual_is_staged(self):
-        table = (ROOT / "observe/health/findings.md").read_text()
+        table = (ROOT / "observe/why/findings.md").read_text()
         kinds = re.findall(r"`([a-z-]+)`", " ".join(re.findall(r"(?m)^\|([^|]*)", table)))
         tests = "".join((ROOT / "tests/system/observability" / name).read_text()
                         for name in ("diagnosis_test.py", "trace_faults_test.py"))

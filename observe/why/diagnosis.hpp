@@ -4,8 +4,8 @@
 // Owns: the rules and their thresholds (findings.md). Must not know: where they are shown.
 #pragma once
 
-#include "observe/health/finding.hpp"
 #include "observe/health/look.hpp"
+#include "observe/why/finding.hpp"
 
 namespace raftbus::observe {
 

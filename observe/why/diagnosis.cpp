@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "observe/health/diagnosis.hpp"
+#include "observe/why/diagnosis.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -18,8 +18,8 @@
 #include "messages/raft/versions.hpp"
 #include "messages/trace.hpp"
 #include "observe/health/busiest.hpp"
-#include "observe/health/mismatch.hpp"
 #include "observe/why/journal_findings.hpp"
+#include "observe/why/mismatch.hpp"
 
 namespace raftbus::observe {
 namespace {

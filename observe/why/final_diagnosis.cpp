@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "observe/health/final_diagnosis.hpp"
+#include "observe/why/final_diagnosis.hpp"
 
 #include <algorithm>
 #include <thread>

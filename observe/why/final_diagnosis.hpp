@@ -2,7 +2,7 @@
 // final_diagnosis: gives a command that reports once the diagnosis of a view that keeps polling.
 #pragma once
 
-#include "observe/health/diagnosis.hpp"
+#include "observe/why/diagnosis.hpp"
 
 namespace raftbus::observe {
 

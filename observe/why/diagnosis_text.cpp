@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "observe/health/diagnosis_text.hpp"
+#include "observe/why/diagnosis_text.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "observe/health/mismatch.hpp"
+#include "observe/why/mismatch.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
