@@ -110,7 +110,7 @@ Status Bus::open() {
     peer_port_.set_post(worker_.post());
     for (EventSource* link : links_.sources()) worker_.add(*link, Rank::control);
     worker_.add(peer_port_, Rank::peers);
-    if (RelayLanes* const relay = shared_.config.relay()) attach_relay(relay->bus());
+    if (shared_.relay) attach_relay(shared_.relay->bus());
     worker_.add(peer_limit_.source(), Rank::control);
     worker_.add(client_port_, Rank::clients);
     for (EventSource* source : zap_.sources()) worker_.add(*source, Rank::clients);
@@ -122,8 +122,8 @@ Status Bus::open() {
                            context_.send(shared_.address(ActorName::gateway), std::move(requests));
                        },
                        [this](const RepliesTaken& taken) { tell({ActorName::gateway}, taken); },
-                       [this](std::string_view packed, const LocalRoute& route) {
-                           shared_.load.note_local(packed, route);
+                       [this, local](std::string_view packed, const LocalRoute& route) {
+                           shared_.load.note_local(packed, route, local->protocol());
                        }});
         worker_.add(*local, Rank::clients);
     }
@@ -148,8 +148,7 @@ Status Bus::bind() {
     const NodeConfig& config = shared_.config;
     const bool insecure = config.insecure_bind;
     Status bound = Done{};
-    for (const std::string& endpoint :
-         config.peer_urls ? config.peer_urls->binds : std::vector{config.peer_bind})
+    for (const std::string& endpoint : config.peer_binds)
         if (bound) bound = peers_at_.bind(endpoint, keys_.peer_secret(), insecure);
     Listener plain(client_port_.socket(), kPlainClientsRole);
     if (bound && !config.plain_client_bind.empty())
@@ -184,8 +183,9 @@ void Bus::on(const KeysInForce& keys, const Envelope&) {
     if (!trace_endpoint().starts_with("tcp://") || !traces_at_.close()) return;
     trace_port_.set_ready(true);  // Any call on a socket may consume its signal.
     context_.log(LogLevel::warning,
-                 "this cluster requires passwords, so the node has closed its trace port, which "
-                 "has no authentication; start the node with raftbus etcd, or with --keys");
+                 fmt::format("this cluster requires passwords, so the node has closed its trace "
+                             "port, which has no authentication; {}",
+                             shared_.config.advice_on_passwords));
 }
 
 void Bus::check_keys() {
@@ -204,7 +204,7 @@ void Bus::check_keys() {
 
 void Bus::close() {
     links_.close();
-    if (RelayLanes* const relay = shared_.config.relay()) relay->bus().send(RelayNote::port_closed);
+    if (shared_.relay) shared_.relay->bus().send(RelayNote::port_closed);
     peer_limit_.close();
     trace_limit_.close();
     peer_port_.socket().close();
@@ -259,7 +259,7 @@ void Bus::on_timer(TimerId id) {
     if (id == kCheckLinks) {
         clocks_->look();
         links_.check(context_.now(), worker_.sources());
-        if (shared_.config.peer_urls) round_trips_.ping(context_.now());
+        if (shared_.config.measures_round_trips) round_trips_.ping(context_.now());
         tell_connected();
         client_port_.look(context_.now());
         peer_limit_.look(context_.now());
@@ -444,24 +444,20 @@ void Bus::on_peer_answer(NodeId peer, const Frames& frames) {
         refusal->cause == RefusalCause::wrong_cluster)
         links_.mistaken(peer, context_.now());
     if (!refusal) {
-        complaints_.say(
-            LogLevel::error, fmt::format("answer of {}", peer.value),
-            fmt::format("peer {} at {} does not respond as a raftbus peer; check that "
-                        "{} lists its peer port, not its client port",
-                        peer.value, endpoint,
-                        config.link.terms == Terms::etcd ? "etcdctl member list" : "--peers"),
-            context_.now());
+        complaints_.say(LogLevel::error, fmt::format("answer of {}", peer.value),
+                        fmt::format("peer {} at {} does not respond as a raftbus peer; check that "
+                                    "{} lists its peer port, not its client port",
+                                    peer.value, endpoint, config.link.advice.member_list),
+                        context_.now());
         reachability_.refused(
             peer, "it does not respond as a raftbus peer; the address may be its client port",
             context_.now());
         return;
     }
-    const std::string text = tell_refused(*refusal, config.id, config.cluster, peer, endpoint,
-                                          config.versions, config.link.terms);
-    reachability_.refused(
-        peer,
-        refusal_reason(*refusal, config.id, config.cluster, config.versions, config.link.terms),
-        context_.now());
+    const std::string reason =
+        refusal_reason(*refusal, config.id, config.cluster, config.versions, config.link.advice);
+    const std::string text = fmt::format("peer {} at {} {}", peer.value, endpoint, reason);
+    reachability_.refused(peer, reason, context_.now());
     if (refusal->cause == RefusalCause::removed)
         tell({ActorName::replicator}, RemovalTold{refusal->index, peer});
     if (refusal->cause == RefusalCause::another_formation ||

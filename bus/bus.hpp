@@ -110,7 +110,7 @@ private:
     ClientPort client_port_;
     PortLimit peer_limit_;
     PortLimit trace_limit_;
-    Listener peers_at_{peer_port_.socket(), shared_.config.peer_urls ? kPeerUrlsRole : kPeersRole};
+    Listener peers_at_{peer_port_.socket(), shared_.config.peer_role};
     Listener clients_at_{client_port_.socket(), kClientsRole};
     Listener traces_at_{trace_port_.socket(), kTracesRole};
     Phase phase_ = Phase::running;

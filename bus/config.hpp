@@ -12,6 +12,7 @@
 
 #include "actors/actor.hpp"
 #include "base/os/thread_options.hpp"
+#include "bus/peers/endpoint.hpp"
 #include "bus/peers/link_options.hpp"
 #include "messages/auth/key_files.hpp"
 #include "messages/local/local.hpp"
@@ -23,7 +24,6 @@ using namespace std::chrono_literals;
 
 class LocalClients;
 class PeerDialer;
-class RelayLanes;
 class StrandPool;
 
 // A strand and the actors that it serves, the most urgent first by ActorName's order.
@@ -91,32 +91,30 @@ struct KeyOptions {
     PeerEncryption peers = PeerEncryption::require;
 };
 
-// How a node of `raftbus etcd` differs. Its client and trace ports are Unix sockets, and its peer
-// port tells a new member about the cluster, because that member knows only peer URLs.
-struct PeerUrlOptions {
-    std::vector<std::string>
-        binds;                    // The peer port listens on these endpoints, instead of peer_bind.
-    RelayLanes* relay = nullptr;  // It is null without TLS, and must outlive the node.
-    PeerDialer* dialer = nullptr;        // It must be set, and outlive the node.
-    std::string_view tls_security = {};  // With TLS on all peer URLs, STATUS reports this word.
-    std::string origin = {};             // The peer port answers kOriginQuestion with these bytes.
-};
-
 struct NodeConfig {
     NodeId id;
-    std::string cluster;             // the cluster's id
-    std::vector<Member> members;     // all nodes of the cluster, this one included
-    bool moved = false;              // the others may not know this node's address yet
-    std::vector<Member> listed;      // other addresses of members, given by an operator
-    std::string peer_bind;           // where this node listens for peers
-    std::string client_bind;         // and for clients; empty: nowhere
-    std::string trace_bind;          // and for tracers; empty: nowhere
-    bool insecure_bind = false;      // may listen beyond loopback, though without keys
-    std::string plain_client_bind;   // a second port for clients, without keys; empty: none
-    std::optional<KeyOptions> keys;  // nullopt: all ports are plain
+    std::string cluster;                  // the cluster's id
+    std::vector<Member> members;          // all nodes of the cluster, this one included
+    bool moved = false;                   // the others may not know this node's address yet
+    std::vector<Member> listed;           // other addresses of members, given by an operator
+    std::vector<std::string> peer_binds;  // where this node listens for peers
+    std::string client_bind;              // and for clients; empty: nowhere
+    std::string trace_bind;               // and for tracers; empty: nowhere
+    bool insecure_bind = false;           // may listen beyond loopback, though without keys
+    std::string plain_client_bind;        // a second port for clients, without keys; empty: none
+    std::optional<KeyOptions> keys;       // nullopt: all ports are plain
     // The queues of the clients inside this process, which must outlive the node.
     std::vector<LocalClients*> local_clients;
-    std::optional<PeerUrlOptions> peer_urls;
+    // The next step for an operator when the cluster begins to require passwords.
+    std::string_view advice_on_passwords;
+
+    PortRole peer_role = kPeersRole;
+    // It must outlive the node. If it is null, the links use TCP to each member's endpoint.
+    PeerDialer* dialer = nullptr;
+    std::string_view dialer_security;  // If it is not empty, it is the result of security().
+    // If it is set, the peer port answers kMembersQuestion, and kOriginQuestion with these bytes.
+    std::optional<std::string> origin;
+    bool measures_round_trips = false;
 
     std::uint64_t disk = 0;         // the id of the data directory; 0: it has none
     Versions versions = kVersions;  // that this node speaks
@@ -144,12 +142,9 @@ struct NodeConfig {
     // the process with status 70. If it returns, no further message leaves the node.
     std::function<void(const std::string&)> on_fatal;
 
-    RelayLanes* relay() const { return peer_urls ? peer_urls->relay : nullptr; }
-
     // As STATUS says it.
     std::string_view security() const {
-        if (peer_urls && !peer_urls->tls_security.empty()) return peer_urls->tls_security;
-        if (peer_urls && insecure_bind) return "plain-peers";
+        if (!dialer_security.empty()) return dialer_security;
         if (!keys) return insecure_bind ? "insecure" : "loopback";
         const bool plain =
             keys->peers != PeerEncryption::require || plain_client_bind.starts_with("tcp://");

@@ -19,6 +19,7 @@
 #include "bus/metrics/meters.hpp"
 #include "bus/metrics/vitals.hpp"
 #include "bus/node_log.hpp"
+#include "bus/peers/dialer.hpp"
 #include "bus/recent_marks.hpp"
 #include "bus/trace_outlet.hpp"
 #include "bus/workers/job_runner.hpp"
@@ -76,6 +77,7 @@ struct NodeShared {
     }
 
     const NodeConfig config;
+    RelayLanes* const relay = config.dialer ? config.dialer->lanes() : nullptr;
     const std::uint64_t seed;
     const std::uint64_t life;
     std::vector<ActorName> actors;                 // all of this node's, the bus included

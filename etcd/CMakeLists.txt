@@ -3,7 +3,7 @@ raftbus_library(translator ONLY "^(api/|database/|services/|translator/)")
 target_link_libraries(raftbus_translator
     PUBLIC raftbus_messages absl::flat_hash_map absl::strings nlohmann_json::nlohmann_json spdlog::spdlog
     PRIVATE absl::btree OpenSSL::Crypto)
-set(served "server.cpp|auth/|transport/|member/(peer_bridge|relay|splice).cpp")
+set(served "server.cpp|auth/|relay/|transport/")
 raftbus_library(etcd ONLY "^(${served})")
 target_link_libraries(raftbus_etcd
     PUBLIC raftbus_translator raftbus_bus raftbus_net PRIVATE PkgConfig::NGHTTP2 PkgConfig::LIBCRYPT OpenSSL::Crypto)

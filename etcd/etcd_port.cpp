@@ -8,6 +8,7 @@
 #include "bus/open_files.hpp"
 #include "clients/cpp/core/endpoints.hpp"
 #include "etcd/etcd_metrics.hpp"
+#include "etcd/member/bus_advice.hpp"
 #include "etcd/server.hpp"
 #include "node/http/trouble.hpp"
 
@@ -47,9 +48,8 @@ public:
     std::string_view name() const override { return "etcd"; }
 
     std::vector<node::ListenAddress> addresses() const override {
-        const PortRole role = options_.member
-                                  ? PortRole{"etcd clients", "--listen-client-urls", Terms::etcd}
-                                  : PortRole{"etcd clients", "--etcd"};
+        const PortRole role =
+            options_.member ? member::kClientUrlsRole : PortRole{"etcd clients", "--etcd"};
         std::vector<node::ListenAddress> all;
         for (const ListenUrl& listener : options_.listeners)
             if (!listener.url.is_unix()) all.push_back({listener.url.address.text(), role});
@@ -72,7 +72,7 @@ public:
         options.connections_max = connections_max();
         options.startup.new_node = new_node;
         if (options.member && !new_node) options.member->joins = false;
-        clients_ = std::make_unique<LocalClients>();
+        clients_ = std::make_unique<LocalClients>(name());
         server_ = or_refuse(Server::open(options, *clients_, log));
         for (std::size_t i = 0; i < options.listeners.size(); ++i) {
             auto [url, offer, also_plain] = options.listeners[i];

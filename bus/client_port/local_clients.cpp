@@ -24,7 +24,7 @@ std::string random_mark() {
 
 }  // namespace
 
-LocalClients::LocalClients() : mark_(random_mark()) {}
+LocalClients::LocalClients(std::string_view protocol) : protocol_(protocol), mark_(random_mark()) {}
 
 SharedBytes LocalClients::packed(std::uint64_t route) const {
     std::string frames;

@@ -20,7 +20,9 @@ namespace raftbus {
 
 class LocalClients final : public LocalSender, public EventSource {
 public:
-    LocalClients();
+    // Statistics list the routes that have a socket under `protocol`, which must be a literal.
+    explicit LocalClients(std::string_view protocol = {});
+    std::string_view protocol() const { return protocol_; }
 
     // ---- for the translator's thread
 
@@ -69,6 +71,7 @@ private:
     void signal_bus();
     void enqueue(Reply reply);
 
+    const std::string_view protocol_;
     // Every local route begins with these random bytes, so no remote client can choose one.
     const std::string mark_;
     Wakeup replies_ready_{[] {}};

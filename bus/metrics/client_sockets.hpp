@@ -27,24 +27,26 @@ namespace raftbus {
 class ClientSockets {
 public:
     static constexpr std::size_t kOlderMax = 4'096;
+    static constexpr std::string_view kNative = "native";
 
     struct Client {
         int socket = -1;  // A negative socket stands for a client inside this process.
+        std::string_view protocol;
         std::string address;
         std::string program;  // It is printable ASCII.
         std::uint64_t pid = 0;
     };
 
-    // `host` is the address if the socket has closed already.
+    // `host` is the address if the socket has closed already. `protocol` must be a literal.
     void note(std::string_view route, int socket, const char* host = nullptr,
-              std::string_view program = {}) {
+              std::string_view program = {}, std::string_view protocol = kNative) {
         const Hash hash = hash_of(route);
         const std::scoped_lock lock(mutex_);
         const auto [client, is_new] = clients_.try_emplace(hash);
         if (!is_new && client->second.socket == socket) return;
         std::string address = socket < 0 ? "" : peer_address(socket);
         if (address.empty() && host != nullptr) address = host;
-        client->second = {socket, std::move(address), shown(program)};
+        client->second = {socket, protocol, std::move(address), shown(program)};
         if (is_new) make_newest(hash, socket);
     }
 

@@ -78,13 +78,9 @@ void LoadTable::keep_largest(std::size_t count, const Load& total) {
 
 RequestSender LoadMeter::sender_of(std::string_view route) const {
     std::optional<ClientSockets::Client> client = native_.find(route);
-    std::string_view protocol = "native";
-    if (!client) {
-        client = local_.find(route);
-        if (!client) return {std::string(protocol)};
-        protocol = client->socket < 0 ? "internal" : "etcd";
-    }
-    return {.protocol = std::string(protocol),
+    if (!client) client = local_.find(route);
+    if (!client) return {std::string(ClientSockets::kNative)};
+    return {.protocol = std::string(client->protocol),
             .address = std::move(client->address),
             .program = std::move(client->program),
             .pid = client->pid};

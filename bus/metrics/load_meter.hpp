@@ -63,9 +63,10 @@ public:
 
     // The client port notes its routes in this table.
     ClientSockets& native_sockets() { return native_; }
-    void note_local(std::string_view packed, const LocalRoute& route) {
+    void note_local(std::string_view packed, const LocalRoute& route, std::string_view protocol) {
         local_.note(packed, route.socket, nullptr,
-                    route.program ? *route.program : std::string_view());
+                    route.program ? *route.program : std::string_view(),
+                    route.socket < 0 ? "internal" : protocol);
     }
     // The result has no user.
     RequestSender sender_of(std::string_view route) const;

@@ -23,7 +23,7 @@ struct PeerTraffic {
     std::uint64_t connections = 0;
     std::uint64_t heard = 0;  // messages from it
     std::uint64_t heard_bytes = 0;
-    TimeBuckets round_trips = {};  // Only members of `raftbus etcd` measure them.
+    TimeBuckets round_trips = {};  // See NodeConfig::measures_round_trips.
 };
 
 struct Vitals {

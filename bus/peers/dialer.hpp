@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
-// dialer: how a node reaches peers that are described by URLs. Such a peer may have several
-// endpoints, and something outside the bus, such as TLS, may carry the bytes.
+// dialer: the interface through which a program decides how its node reaches the peers. A peer may
+// have several endpoints, and a relay outside the bus may carry the bytes, for example in TLS.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,8 @@
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {
+
+class RelayLanes;
 
 // A way to one address of one peer, until it is destroyed.
 class PeerTunnel {
@@ -51,6 +53,8 @@ public:
     // Returns null for plain TCP, which needs no tunnel. `peer` is 0 for an inquiry, whose
     // tunnel always has an endpoint.
     virtual Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& route) = 0;
+    // Returns the lanes to the relay, or null if no tunnel needs one. The result never changes.
+    virtual RelayLanes* lanes() = 0;
 
 protected:
     ~PeerDialer() = default;

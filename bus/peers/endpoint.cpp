@@ -31,7 +31,7 @@ std::string next_step(int error, std::string_view endpoint, PortRole role) {
             return "is another node running?";
         case EADDRNOTAVAIL:
         case ENODEV:
-            if (role.terms == Terms::etcd)
+            if (role.suggests_own_option)
                 return fmt::format(
                     "this machine does not have that address: in {}, use one that `ip address` "
                     "lists, or 0.0.0.0",
@@ -111,8 +111,7 @@ Result<BindPlan> numeric_binds(const std::string& text, PortRole role) {
             "the port for {} listens only on loopback ({}), because {} resolves to that address on "
             "this machine, so other machines cannot connect; set {} {}://0.0.0.0:{}, or give {} "
             "this machine's network address in /etc/hosts",
-            role.purpose, plan.endpoints.front(), host, role.option,
-            role.terms == Terms::etcd ? "http" : "tcp", port, host));
+            role.purpose, plan.endpoints.front(), host, role.option, role.scheme, port, host));
     return plan;
 }
 
@@ -199,9 +198,7 @@ Result<std::string> bind_endpoint(zmq::socket_t& socket, const std::string& endp
     } catch (const zmq::error_t& error) {
         return bind_failure(endpoint, role, error.num());
     }
-    // The socket of a peer URL keeps the mode that the umask gives it.
-    if (!file.empty() && role.terms != Terms::etcd)
-        permissions(file, std::filesystem::perms(0660), unknown);
+    if (!file.empty() && role.socket_mode) permissions(file, *role.socket_mode, unknown);
     return socket.get(zmq::sockopt::last_endpoint);
 }
 

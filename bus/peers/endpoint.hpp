@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,7 +13,6 @@
 #include <zmq.hpp>
 
 #include "base/result.hpp"
-#include "bus/peers/link_options.hpp"
 
 namespace raftbus {
 
@@ -25,14 +25,16 @@ bool is_loopback(std::string_view endpoint);
 // Ports that the kernel gives to outgoing connections, [first, last]; nullopt if it does not say.
 std::optional<std::pair<std::uint16_t, std::uint16_t>> ephemeral_ports();
 
-// How errors and warnings refer to a port.
+// How errors and warnings refer to a port, and who may use its Unix socket.
 struct PortRole {
-    std::string_view purpose;  // "peers"
-    std::string_view option;   // sets the listen address: "--peer-bind"
-    Terms terms = Terms::node;
+    std::string_view purpose;         // "peers"
+    std::string_view option;          // sets the listen address: "--peer-bind"
+    std::string_view scheme = "tcp";  // It begins a value of that option.
+    // For an address that the machine lacks, the advice is to change that option, not to add it.
+    bool suggests_own_option = false;
+    std::optional<std::filesystem::perms> socket_mode = std::filesystem::perms(0660);
 };
 inline constexpr PortRole kPeersRole{"peers", "--peer-bind"};
-inline constexpr PortRole kPeerUrlsRole{"peers", "--listen-peer-urls", Terms::etcd};
 inline constexpr PortRole kClientsRole{"clients", "--client-bind"};
 inline constexpr PortRole kPlainClientsRole{"unauthenticated clients", "--plain-client"};
 inline constexpr PortRole kTracesRole{"traces", "--trace-bind"};

@@ -15,6 +15,7 @@ namespace {
 
 // With a key, the question is that of an invited node.
 Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Duration patience,
+                                               std::string_view if_silent,
                                                const PeerTunnel* tunnel = nullptr,
                                                const auth::ClientKey& key = {}) try {
     constexpr std::chrono::milliseconds kLookAtTunnelEvery(100);
@@ -35,7 +36,7 @@ Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Dura
     const std::size_t frames = key ? 3 : 2;
     if (receive_frames(socket, answer, {frames, kDescriptionBytesMax}) != Receipt::whole ||
         answer.size() != frames)
-        return Error{key ? "it does not answer" : "no member of raftbus etcd answers"};
+        return Error{std::string(if_silent)};
     const std::string name(view_of(answer[0]));
     Result<Configuration> configuration = decode_configuration(view_of(answer[1]));
     if (!configuration || name.empty() || name.find_first_of(" \t\r\n") != std::string::npos)
@@ -45,13 +46,13 @@ Result<ClusterDescription> inquire_at_endpoint(const std::string& endpoint, Dura
     return Error{error.what()};
 }
 
-Result<ClusterDescription> inquire_on(const PeerRoute& route, PeerDialer& dialer,
-                                      Duration patience) {
+Result<ClusterDescription> inquire_on(const PeerRoute& route, PeerDialer& dialer, Duration patience,
+                                      std::string_view if_silent) {
     const auto tunnel = dialer.open({}, route);
     if (!tunnel) return tunnel.error();
-    if (!*tunnel) return inquire_at_endpoint(route.address.text(), patience);
+    if (!*tunnel) return inquire_at_endpoint(route.address.text(), patience, if_silent);
     Result<ClusterDescription> answer =
-        inquire_at_endpoint((*tunnel)->endpoint(), patience, tunnel->get());
+        inquire_at_endpoint((*tunnel)->endpoint(), patience, if_silent, tunnel->get());
     if (!answer && !(*tunnel)->trouble().empty()) return Error{(*tunnel)->trouble()};
     return answer;
 }
@@ -77,12 +78,13 @@ Result<std::vector<PeerRoute>> routes_to(const Endpoint& peer, const PeerDialer&
     return routes;
 }
 
-Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, Duration patience) {
+Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, Duration patience,
+                                      std::string_view if_silent) {
     const Result<std::vector<PeerRoute>> routes = routes_to(peer, dialer, patience);
     if (!routes) return routes.error();
     Result<ClusterDescription> answer = Error{};
     for (const PeerRoute& route : *routes) {
-        answer = inquire_on(route, dialer, patience);
+        answer = inquire_on(route, dialer, patience, if_silent);
         if (answer) break;
     }
     return answer;
@@ -94,7 +96,8 @@ Result<ClusterDescription> ask_for_welcome(const Endpoint& peer, const auth::Cli
                                                           : Resolved{{peer.host}, {}};
     Result<ClusterDescription> answer = Error{"its name cannot be resolved: " + resolved.fault};
     for (const std::string& address : resolved.addresses) {
-        answer = inquire_at_endpoint(Endpoint{address, peer.port}.text(), patience, nullptr, key);
+        answer = inquire_at_endpoint(Endpoint{address, peer.port}.text(), patience,
+                                     "it does not answer", nullptr, key);
         if (answer) break;
     }
     return answer;

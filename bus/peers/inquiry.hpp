@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/endpoint.hpp"
 #include "bus/peers/dialer.hpp"
@@ -22,8 +23,10 @@ struct ClusterDescription {
 Result<std::vector<PeerRoute>> routes_to(const Endpoint& peer, const PeerDialer& dialer,
                                          Duration patience);
 
-// Blocks for up to `patience` on each route to the peer. The error gives only the reason.
-Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, Duration patience);
+// Blocks for up to `patience` on each route to the peer. The error gives only the reason, which is
+// `if_silent` if no node answers.
+Result<ClusterDescription> inquire_at(const Endpoint& peer, PeerDialer& dialer, Duration patience,
+                                      std::string_view if_silent);
 
 // Asks as an invited node, whose own key and the peer's public key are in `key`. Blocks for up to
 // `patience` on each address of the peer. The error gives only the reason.

@@ -185,11 +185,7 @@ void PeerLink::on_monitor_event(std::uint16_t event) {
         case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
             trouble_ = event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH
                            ? "it rejects this node's credential: see raftbus keys list"
-                       : options_.terms == Terms::etcd
-                           ? "it does not respond as a raftbus peer: etcd or another program uses "
-                             "its peer URL, or only one of the two members uses https"
-                           : "it does not respond as a raftbus peer: another program uses its "
-                             "address, or only one of the two nodes runs with --keys";
+                           : options_.advice.not_a_peer;
             failed_ = rejected_ = true;
             lose();
             break;

@@ -8,11 +8,9 @@
 #include <cstdint>
 
 #include "base/types.hpp"
+#include "bus/peers/peer_advice.hpp"
 
 namespace raftbus {
-
-// The flags and commands that advice to the operator refers to.
-enum class Terms : std::uint8_t { node, etcd };
 
 // The limits of a message from a peer, and of the answer with which a peer refuses one.
 inline constexpr std::size_t kPeerFramesMax = 8'192, kPeerMessageBytesMax = 256 << 20;
@@ -40,7 +38,7 @@ struct LinkOptions {
     // wait behind the pieces of a snapshot.
     int messages_waiting_max = 10'000;
     std::int64_t frame_bytes_max = 64 << 20;
-    Terms terms = Terms::node;
+    PeerAdvice advice;
 
     // A slow link must be noticed within a few looks, before an election timeout has passed.
     Duration look_every() const { return heartbeat / 8; }

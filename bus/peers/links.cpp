@@ -27,7 +27,7 @@ PeerLinks::PeerLinks(NodeShared& shared, const KnownKeys& keys, Complaints& comp
       complaints_(complaints),
       resolver_(resolver),
       events_(events),
-      dialer_(shared.config.peer_urls ? shared.config.peer_urls->dialer : nullptr) {
+      dialer_(shared.config.dialer) {
     const Moment now = steady_now();
     for (const Member& member : shared.config.members)
         if (member.node == shared.config.id) endpoint_ = member.peer;
@@ -220,9 +220,9 @@ std::unique_ptr<PeerLink> PeerLinks::made(const Wanted& wanted, Moment now) {
     std::optional<PeerLink::Target> target = target_of(wanted, now);
     if (!target) return nullptr;
     try {
-        return std::make_unique<PeerLink>(shared_.zmq, shared_.config.relay(), member,
-                                          std::move(*target), key, shared_.config.link,
-                                          preamble_for(member.node), events_);
+        return std::make_unique<PeerLink>(shared_.zmq, shared_.relay, member, std::move(*target),
+                                          key, shared_.config.link, preamble_for(member.node),
+                                          events_);
     } catch (const zmq::error_t& error) {
         complain(member, error.what(), now);
         return nullptr;

@@ -112,7 +112,7 @@ private:
     Complaints& complaints_;
     Resolver& resolver_;
     LinkEvents& events_;
-    PeerDialer* const dialer_;  // It is null unless the peers have URLs.
+    PeerDialer* const dialer_;  // It may be null.
     // Only follow() brings the URLs, without which a link might omit the TLS that they require.
     bool awaits_urls_ = dialer_ != nullptr;
     LogIndex configured_;

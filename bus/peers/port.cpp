@@ -108,7 +108,7 @@ void PeerPort::send_answer(Frames answer) {
 
 void PeerPort::send_answer(const SlowArrivals::Route& route, Frames answer) {
     if (route.relayed)
-        return shared_.config.relay()->bus().send(RelayNote::port_answer, route.relayed, answer);
+        return shared_.relay->bus().send(RelayNote::port_answer, route.relayed, answer);
     answer.insert(answer.begin(), copied_frame(route.routing_id));
     send_frames(socket_, answer);
     set_ready(true);
@@ -136,7 +136,7 @@ void PeerPort::note_sender(SlowArrivals::Connection* connection, const Preamble&
 
 void PeerPort::take_message(Moment now) {
     SlowArrivals::Connection* const connection = arrivals_.delivered(relayed_, view_of(frames_[0]));
-    if (frames_.size() == 2 && shared_.config.peer_urls && answer_starting_member()) return;
+    if (frames_.size() == 2 && shared_.config.origin && answer_starting_node()) return;
     if (frames_.size() == 2 && view_of(frames_[1]) == kWelcomeQuestion) return welcome_invited();
     if (frames_.size() <= kHeadFrame) return complain("short", "it has too few frames", now);
     const auto preamble = decode_preamble(view_of(frames_[kPreambleFrame]));
@@ -192,7 +192,7 @@ void PeerPort::refuse(RefusalCause cause, const Preamble& preamble, Moment now) 
     const std::string key =
         fmt::format("refused {} {}", static_cast<int>(cause), preamble.from.value);
     const std::string text = tell_refusing(cause, preamble, shared_.config.id, admission_.speaks(),
-                                           admission_.spoken(), shared_.config.link.terms);
+                                           admission_.spoken(), shared_.config.link.advice);
     // Answers are as rare as lines in the log, or two nodes could keep each other busy.
     if (!complaints_.say(LogLevel::error, key, text, now)) return;
     const PeerRefusal refusal{.cause = cause,
@@ -228,13 +228,13 @@ bool PeerPort::answer_client() {
     return true;
 }
 
-// Returns false if the message is not a question of such a member.
-bool PeerPort::answer_starting_member() {
+// Returns false if the message is not a question of such a node.
+bool PeerPort::answer_starting_node() {
     const std::string_view question = view_of(frames_[1]);
     if (question != kMembersQuestion && question != kOriginQuestion) return false;
     Frames answer;
     if (question == kOriginQuestion)
-        answer.push_back(copied_frame(shared_.config.peer_urls->origin));
+        answer.push_back(copied_frame(*shared_.config.origin));
     else
         answer = description();
     send_answer(std::move(answer));

@@ -21,10 +21,10 @@
 
 namespace raftbus {
 
-// A node that is about to join sends this frame alone to a port with NodeConfig::peer_urls. The
+// A node that is about to join sends this frame alone to a port with NodeConfig::origin. The
 // answer has two frames: the cluster's name, and the encoded configuration in force.
 inline constexpr std::string_view kMembersQuestion = "raftbus-members";
-// The answer to this frame is one frame with PeerUrlOptions::origin.
+// The answer to this frame is one frame with NodeConfig::origin.
 inline constexpr std::string_view kOriginQuestion = "raftbus-origin";
 // An invited node sends this frame with its own key, before it replicates. The answer is that to
 // kMembersQuestion, and a third frame with the node's key file, which lacks the line "secret".
@@ -67,7 +67,7 @@ private:
     void take_admitted(const Preamble& preamble, Moment now);
     void refuse(RefusalCause cause, const Preamble& preamble, Moment now);
     bool answer_client();
-    bool answer_starting_member();
+    bool answer_starting_node();
     void welcome_invited();
     Frames description() const;
     void complain(const std::string& cause, const std::string& text, Moment now);

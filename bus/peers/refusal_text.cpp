@@ -3,77 +3,32 @@
 
 #include <fmt/format.h>
 
-#include "messages/peers/converted_cluster.hpp"
-#include "messages/peers/machine_cluster.hpp"
-#include "messages/peers/member_advice.hpp"
+#include "messages/peers/other_cluster.hpp"
 #include "messages/raft/membership.hpp"
 
 namespace raftbus {
 namespace {
 
-// What to do about two nodes that share no version. `who_a`, `who_b`: what to call them.
+// What to do about two nodes that share no version.
 constexpr std::string_view kNoCommonVersion =
     "these releases cannot run in one cluster: stop all nodes, and start each with the newer "
     "release (docs/operations/upgrade.md)";
 
-// The side with a quorum may consist of members that were emptied.
-std::string advice_for_two_clusters() {
-    return "stop the clients, because both sides may accept writes, and check which side has your "
-           "keys with etcdctl get --consistency s. For each member whose data you do not need, " +
-           replace_member_advice() +
-           ". If the side with your keys has no quorum, stop all members, and start an intact "
-           "member with --force-new-cluster, which loses the writes that it lacks "
-           "(docs/etcd/members.md)";
-}
-
-std::string different_copies(std::string_view peers_cluster, std::string_view own_cluster) {
-    return fmt::format(
-        "the members have not converted the same keys, users and members from etcd: the peer has "
-        "\"{}\", but this node has \"{}\". To end the split, {}. Alternatively, {}",
-        peers_cluster, own_cluster, advice_for_two_clusters(), restore_cluster_advice());
-}
-
-// Returns the next step for the operator of `raftbus etcd`, which is the same on both sides.
-std::string advice_for_member(RefusalCause cause) {
-    switch (cause) {
-        case RefusalCause::wrong_cluster:
-            return "use the same --initial-cluster and --initial-cluster-token on all members, and "
-                   "check the peer URLs";
-        case RefusalCause::wrong_receiver:
-            return "compare each member's --listen-peer-urls with etcdctl member list";
-        case RefusalCause::unknown_sender:
-            return "use the same --initial-cluster on all founding members, and add a new member "
-                   "with etcdctl member add";
-        case RefusalCause::duplicate_id:
-            return "stop the later process; to make it an additional member, " +
-                   add_member_advice();
-        case RefusalCause::another_formation:
-            return advice_for_two_clusters();
-        case RefusalCause::another_disk:
-            return "put the original --data-dir back, or " + replace_member_advice();
-        case RefusalCause::removed:
-            return "to run it again, " + add_member_advice();
-        case RefusalCause::wrong_version:
-            break;
-    }
-    return {};
-}
-
 // Joins the fact and the next step. `for_node` is the step in the terms of `raftbus node`, and
 // begins with its punctuation.
 std::string with_advice(const std::string& fact, const std::string& for_node, RefusalCause cause,
-                        Terms terms) {
-    if (terms == Terms::node) return fact + for_node;
-    return fmt::format("{}; {}", fact, advice_for_member(cause));
+                        const PeerAdvice& advice) {
+    if (advice.after_refusal == nullptr) return fact + for_node;
+    return fmt::format("{}; {}", fact, advice.after_refusal(cause));
 }
 
 }  // namespace
 
 std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view cluster,
-                           const Versions& own, Terms terms) {
+                           const Versions& own, const PeerAdvice& advice) {
     const std::string who = "refuses this node: ";
     const auto advise = [&](const std::string& fact, const std::string& for_node) {
-        return who + with_advice(fact, for_node, r.cause, terms);
+        return who + with_advice(fact, for_node, r.cause, advice);
     };
     switch (r.cause) {
         case RefusalCause::wrong_version:
@@ -86,15 +41,7 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
                    fmt::format("it supports cluster version {}, but this node supports {}; {}",
                                to_text(r.versions()), to_text(own), kNoCommonVersion);
         case RefusalCause::wrong_cluster:
-            if (machine_of_cluster(r.cluster) != machine_of_cluster(cluster))
-                return who + fmt::format(
-                                 "it runs {}, but this node runs {}; use the same program "
-                                 "on all nodes of a cluster",
-                                 machine_text(machine_of_cluster(r.cluster)),
-                                 machine_text(machine_of_cluster(cluster)));
-            if (cluster.starts_with(kConvertedClusterPrefix) ||
-                r.cluster.starts_with(kConvertedClusterPrefix))
-                return who + different_copies(r.cluster, cluster);
+            if (const auto cause = explain_other_cluster(r.cluster, cluster)) return who + *cause;
             return advise(
                 fmt::format("it belongs to cluster \"{}\", but this node belongs to \"{}\"",
                             r.cluster, cluster),
@@ -136,16 +83,10 @@ std::string refusal_reason(const PeerRefusal& r, NodeId self, std::string_view c
     return who;
 }
 
-std::string tell_refused(const PeerRefusal& r, NodeId self, std::string_view cluster, NodeId peer,
-                         std::string_view endpoint, const Versions& own, Terms terms) {
-    return fmt::format("peer {} at {} {}", peer.value, endpoint,
-                       refusal_reason(r, self, cluster, own, terms));
-}
-
 std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId self,
-                          const Versions& own, std::uint32_t spoken, Terms terms) {
+                          const Versions& own, std::uint32_t spoken, const PeerAdvice& advice) {
     const auto advise = [&](const std::string& fact, const std::string& for_node) {
-        return with_advice(fact, for_node, cause, terms);
+        return with_advice(fact, for_node, cause, advice);
     };
     switch (cause) {
         case RefusalCause::wrong_version:
@@ -159,11 +100,8 @@ std::string tell_refusing(RefusalCause cause, const Preamble& sender, NodeId sel
                 sender.from.value, to_text(sender.versions()), to_text(own), kNoCommonVersion);
         case RefusalCause::wrong_cluster:
             // Only the refused member learns both names, which show a restore or a switch.
-            return fmt::format(
-                "refused node {} of another cluster{}", sender.from.value,
-                terms == Terms::etcd
-                    ? "; the log of that member has the cause and the next step"
-                    : ": its --peers contains this node's address, or its --cluster differs");
+            return fmt::format("refused node {} of another cluster{}", sender.from.value,
+                               advice.other_cluster);
         case RefusalCause::wrong_receiver:
             return advise(
                 fmt::format("refused node {}: it connected to this node, {}, but expected node {}",

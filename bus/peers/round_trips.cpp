@@ -12,7 +12,6 @@ namespace {
 // The head of any other message is a msgpack array, so it begins with neither byte.
 constexpr char kPingMark = '?', kPongMark = '!';
 constexpr std::size_t kPingBytesMax = 20;
-// etcd adds a sample to its metric at the same interval.
 constexpr Duration kPingEvery = std::chrono::seconds(30);
 constexpr Duration kPingAgainAfter = std::chrono::seconds(1);
 

@@ -200,7 +200,8 @@ Identity joining_identity(const EtcdMemberSettings& settings, PeerDialer& dialer
         std::vector<std::string> obstacles;
         for (const auto& [name, urls] : others) {
             const auto cluster =
-                inquire_at(urls.front().address, dialer, settings.link.address_timeout);
+                inquire_at(urls.front().address, dialer, settings.link.address_timeout,
+                           "no member of raftbus etcd answers");
             const Result<Identity> identity =
                 cluster ? identity_in(*cluster, own_urls.front(), own_disk) : cluster.error();
             if (identity) {

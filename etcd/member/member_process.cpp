@@ -13,6 +13,7 @@
 #include "base/program/files.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "etcd/member/automatic_certificate.hpp"
+#include "etcd/member/bus_advice.hpp"
 #include "etcd/member/damaged_member.hpp"
 #include "etcd/member/first_start.hpp"
 #include "etcd/member/live_quorum.hpp"
@@ -238,13 +239,17 @@ void EtcdMemberProcess::recover(std::unique_ptr<Disk> disk, const Identity& iden
 
 void EtcdMemberProcess::configure(NodeConfig& config) const {
     config.link = member_.link;
-    const std::vector<std::string> binds = plain_binds(member_);
-    config.insecure_bind = !std::ranges::all_of(binds, is_loopback);
-    config.peer_urls = PeerUrlOptions{.binds = binds, .dialer = dialer_.get(), .origin = origin_};
-    if (member_.peer_schemes().tls_only) config.peer_urls->tls_security = tls_security_of(member_);
-    if (!tunnels_) return;
-    config.peer_urls->relay = &tunnels_->lanes();
-    config.pool = tunnels_->pool();
+    config.peer_binds = plain_binds(member_);
+    config.peer_role = kPeerUrlsRole;
+    config.insecure_bind = !std::ranges::all_of(config.peer_binds, is_loopback);
+    config.dialer = dialer_.get();
+    if (member_.peer_schemes().tls_only)
+        config.dialer_security = tls_security_of(member_);
+    else if (config.insecure_bind)
+        config.dialer_security = "plain-peers";
+    config.origin = origin_;  // A new member knows only peer URLs, so it asks the peer port.
+    config.measures_round_trips = true;
+    if (tunnels_) config.pool = tunnels_->pool();
 }
 
 node::NodeHooks EtcdMemberProcess::hooks(const std::string& data) const {

@@ -16,6 +16,7 @@
 #include "bus/frames.hpp"
 #include "bus/peers/endpoint.hpp"
 #include "bus/peers/port.hpp"
+#include "etcd/member/bus_advice.hpp"
 #include "node/sd_notify.hpp"
 
 namespace raftbus::etcd::member {

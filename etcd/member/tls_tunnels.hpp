@@ -13,8 +13,8 @@
 #include "base/os/task_threads.hpp"
 #include "bus/peers/dialer.hpp"
 #include "etcd/member/member_settings.hpp"
-#include "etcd/member/relay.hpp"
 #include "etcd/member/socket_directory.hpp"
+#include "etcd/relay/relay.hpp"
 
 namespace raftbus::etcd::member {
 

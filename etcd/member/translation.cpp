@@ -15,6 +15,7 @@
 #include "base/os/tcp_probe.hpp"
 #include "base/program/failure.hpp"
 #include "bus/peers/endpoint.hpp"
+#include "etcd/member/bus_advice.hpp"
 #include "etcd/member/damaged_member.hpp"
 #include "etcd/member/go_duration.hpp"
 #include "etcd/member/trials.hpp"
@@ -640,7 +641,7 @@ private:
     void derive_network_timeouts(node::NodeSettings& settings) {
         member_.link =
             link_options_for(settings.raft.election_timeout_min, member_.peer_tls.has_value());
-        member_.link.terms = Terms::etcd;
+        member_.link.advice = kPeerAdvice;
         settings.gateway.confirmation_lasts =
             std::max(settings.gateway.confirmation_lasts, settings.raft.election_timeout_max);
     }

@@ -88,6 +88,10 @@ Result<std::unique_ptr<PeerTunnel>> UrlDialer::open(NodeId peer, const PeerRoute
     return std::unique_ptr<PeerTunnel>(std::make_unique<PeerSocket>(route.socket_name()));
 }
 
+RelayLanes* UrlDialer::lanes() {
+    return tunnels_ ? &tunnels_->lanes() : nullptr;
+}
+
 // ZeroMQ gives a special meaning to a path that begins with @ or *.
 std::string ipc_endpoint(const std::string& path) {
     return (path.starts_with('/') ? "ipc://" : "ipc://./") + path;

@@ -27,6 +27,7 @@ public:
     std::vector<PeerTransport> transports_to(const raftbus::Member& peer, const std::string& host,
                                              std::uint16_t port) const override;
     Result<std::unique_ptr<PeerTunnel>> open(NodeId peer, const PeerRoute& route) override;
+    RelayLanes* lanes() override;
 
 private:
     std::vector<etcd::Url> urls_of(const raftbus::Member& peer) const;

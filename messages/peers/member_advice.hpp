@@ -37,6 +37,16 @@ inline std::string unusable_member_advice() {
            "members, which loses all later writes (docs/etcd/switch.md)";
 }
 
+// The side with a quorum may consist of members that were emptied.
+inline std::string split_cluster_advice() {
+    return "stop the clients, because both sides may accept writes, and check which side has your "
+           "keys with etcdctl get --consistency s. For each member whose data you do not need, " +
+           replace_member_advice() +
+           ". If the side with your keys has no quorum, stop all members, and start an intact "
+           "member with --force-new-cluster, which loses the writes that it lacks "
+           "(docs/etcd/members.md)";
+}
+
 inline std::string restore_cluster_advice() {
     return "to restore the cluster, which loses all later writes, stop all members and restore the "
            "same snapshot on each, with the same bump and list of members (docs/etcd/backups.md)";

@@ -11,6 +11,8 @@
 namespace raftbus::node {
 namespace {
 
+constexpr std::string_view kAdviceOnPasswords = "start the node with raftbus etcd, or with --keys";
+
 // Returns the election timeout as a measure of the network. A leader lease lengthens that timeout,
 // however fast the network is.
 Duration network_timeout(const RaftOptions& raft) {
@@ -36,7 +38,8 @@ void warn_of_open_ports(const NodeSettings& settings, const NodeData& data, spdl
     if (has_open_ports(settings, data) && keyring.accounts().required)
         log.warn(
             "this cluster requires passwords, so ports without authentication serve neither data "
-            "nor traces; start the node with raftbus etcd, or with --keys");
+            "nor traces; {}",
+            kAdviceOnPasswords);
 }
 
 }  // namespace
@@ -93,12 +96,13 @@ NodeConfig bus_config_for(const NodeSettings& settings, const NodeData& data, co
     config.listed = settings.members;
     config.versions = data.versions;
     config.disk = data.identity.disk;
-    config.peer_bind = settings.peer_bind.empty() ? data.address.at : settings.peer_bind;
+    config.peer_binds = {settings.peer_bind.empty() ? data.address.at : settings.peer_bind};
     config.client_bind = settings.client_bind;
     config.trace_bind = withholds_traces(settings, data) ? "" : settings.trace_bind;
     config.insecure_bind = settings.insecure_bind;
     config.plain_client_bind = settings.plain_client;
     config.keys = data.keys;
+    config.advice_on_passwords = kAdviceOnPasswords;
     config.client_port = MemoryBudget(settings.memory).client_port();
     config.client_port.connections_per_address_max = settings.connections_per_address_max;
     config.client_port.handshakes_per_second = settings.handshakes_per_second;

@@ -80,7 +80,7 @@ includes() {
 
 @test "the commands, the server and the recorder use the store through its interfaces" {
     # The commands in cli/sim/ belong to the simulator, which assembles its own store.
-    includes cli/{auth,bench,cluster,data,help,maintenance,migrate,observe,running,shell}/ node/ observe/ etcd/{member,switch}/ library/embedded/ >"$BATS_TEST_TMPDIR/included"
+    includes cli/{auth,bench,cluster,data,help,maintenance,migrate,observe,running,shell}/ node/ observe/ etcd/{member,relay,switch}/ library/embedded/ >"$BATS_TEST_TMPDIR/included"
     grep -qx storage/kv/state.hpp "$BATS_TEST_TMPDIR/included"
     grep -E '^storage/kv/(layers|metadata/parts|apply/(execute|key_writer))\.hpp' "$BATS_TEST_TMPDIR/included" | none
 }
@@ -104,6 +104,11 @@ includes() {
 @test "the bus includes no single actor, only their common interface" {
     grep -rnE '#include "actors/' bus --include='*.?pp' |
         grep -vE 'actors/(actor|context|dispatch)\.hpp' | none
+}
+
+@test "the bus does not know etcd, and the relay does not know the member" {
+    grep -rniE 'etcd|initial-cluster|-(peer|client)-urls|member_advice' bus | none
+    grep -rn '#include "' etcd/relay | grep -vE '#include "(base|bus|etcd/relay)/' | none
 }
 
 @test "the simulator knows nothing of real processes, nor do its tests" {
@@ -148,7 +153,7 @@ includes() {
 @test "only these places start threads or lock" {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/job_runner.hpp base/os/{inbox.hpp,memory_limit.cpp,resolver.cpp,strand.hpp,task_threads.hpp,thread_limit.?pp} bus/client_port/receive_hook.cpp \
-            bus/client_port/local_clients.hpp etcd/member/{relay.hpp,peer_survey.?pp} \
+            bus/client_port/local_clients.hpp etcd/{relay/relay.hpp,member/peer_survey.?pp} \
             storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,instance.cpp,logger.cpp,value_recording.?pp} \
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,site,trends}.hpp cli/running/demo.cpp library/{private_logging.cpp,embedded/{exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp

@@ -45,7 +45,7 @@ protected:
         Wire client(zmq::socket_type::req, node.config.client_bind);
         client.send({"hello"});
         EXPECT_EQ(client.receive(), std::vector<std::string>{"hello"});
-        Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
+        Wire peer(zmq::socket_type::dealer, node.config.peer_binds[0]);
         expect_served(peer);
     }
     // So is this peer; by then, what it sent before has been handled.
@@ -73,14 +73,14 @@ TEST_F(Malformed, BareTcpRubbish) {
 }
 
 TEST_F(Malformed, AClientAtThePeersPortIsToldWhereClientsConnect) {
-    Wire client(zmq::socket_type::req, node.config.peer_bind);
+    Wire client(zmq::socket_type::req, node.config.peer_binds[0]);
     client.send({std::string("\x81\xa2op\xa6STATUS", 11)});
     const auto answer = client.receive();
     ASSERT_TRUE(answer);
     EXPECT_NE(answer->at(0).find("BAD_REQUEST"), std::string::npos);
     EXPECT_NE(answer->at(0).find("clients must connect to " + node.config.client_bind),
               std::string::npos);
-    Wire proxy(zmq::socket_type::dealer, node.config.peer_bind);
+    Wire proxy(zmq::socket_type::dealer, node.config.peer_binds[0]);
     proxy.send({"route", "of a proxy", "", "body"});
     const auto routed = proxy.receive();
     ASSERT_TRUE(routed);
@@ -104,7 +104,7 @@ std::vector<std::string> rubbish(std::mt19937& random, bool like_a_peer,
 
 TEST_F(Malformed, FramesOfRubbishFromAPeer) {
     std::mt19937 random{2};
-    Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
+    Wire peer(zmq::socket_type::dealer, node.config.peer_binds[0]);
     for (int i = 0; i < 500; ++i) peer.send(rubbish(random, i % 2 == 0, preamble()));
     expect_served(peer);
     EXPECT_EQ(node.node().counts().peer_malformed.value(), 500u);
@@ -130,7 +130,7 @@ TEST_F(Malformed, FramesOfRubbishFromAClientAreAllAnswered) {
 TEST_F(Malformed, AHugeNumberOfFrames) {
     std::vector<std::string> frames(50'000, "x");
     frames[0] = preamble();
-    Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
+    Wire peer(zmq::socket_type::dealer, node.config.peer_binds[0]);
     peer.send(frames);
     expect_served(peer);
     EXPECT_EQ(node.node().counts().peer_malformed.value(), 1u);
@@ -142,7 +142,7 @@ TEST_F(Malformed, AHugeNumberOfFrames) {
 }
 
 TEST_F(Malformed, EveryTruncationOfAMessage) {
-    Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
+    Wire peer(zmq::socket_type::dealer, node.config.peer_binds[0]);
     const EncodedMessage whole =
         encode({.from = {NodeId(2), ActorName::replicator},
                 .to = node.at(ActorName::replicator),
@@ -159,7 +159,7 @@ TEST_F(Malformed, EveryTruncationOfAMessage) {
 }
 
 TEST_F(Malformed, NestingAndLengthsThatPromiseGigabytes) {
-    Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
+    Wire peer(zmq::socket_type::dealer, node.config.peer_binds[0]);
     for (const std::string& bytes :
          {std::string(1'000'000, '\x91'), std::string("\xdd\xff\xff\xff\xff"),
           std::string("\xdf\xff\xff\xff\xff"), std::string("\xc6\xff\xff\xff\xff"),
@@ -181,7 +181,7 @@ TEST_F(Malformed, AFrameOverTheLimitEndsThatConnectionOnly) {
 }
 
 TEST_F(Malformed, MessagesThatAPeerMayNotSendAreDroppedBeforeAnyActor) {
-    Wire peer(zmq::socket_type::dealer, node.config.peer_bind);
+    Wire peer(zmq::socket_type::dealer, node.config.peer_binds[0]);
     const Address me = node.at(ActorName::election);
     const Address it{NodeId(2), ActorName::election};
     peer.send({preamble(), encode({.from = it, .to = me, .number = 1}, Stop{}).head});

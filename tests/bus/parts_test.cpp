@@ -326,14 +326,14 @@ TEST(Refusal, OfVersionsNamesBothAndTheNextStep) {
               "install a newer release on that node");
     PeerRefusal refusal{RefusalCause::wrong_version, NodeId(1), 3, "c"};
     refusal.oldest = 2;
-    EXPECT_EQ(tell_refused(refusal, NodeId(3), "c", NodeId(1), "tcp://a:1", {1, 1}),
-              "peer 1 at tcp://a:1 refuses this node: it supports cluster version 2..3, but this "
+    EXPECT_EQ(refusal_reason(refusal, NodeId(3), "c", {1, 1}),
+              "refuses this node: it supports cluster version 2..3, but this "
               "node supports 1; " +
                   advice);
     refusal.oldest = 1;
     refusal.spoken = 3;
-    EXPECT_EQ(tell_refused(refusal, NodeId(3), "c", NodeId(1), "tcp://a:1", {1, 2}),
-              "peer 1 at tcp://a:1 refuses this node: its cluster is at version 3, but this node "
+    EXPECT_EQ(refusal_reason(refusal, NodeId(3), "c", {1, 2}),
+              "refuses this node: its cluster is at version 3, but this node "
               "supports 1..2; install a newer release on this node");
 }
 

@@ -208,7 +208,7 @@ TEST_F(TwoNodes, AClientsPortInPlaceOfAPeersIsNamed) {
 
 TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
     two.start();
-    Wire old(zmq::socket_type::dealer, two.config.peer_bind);
+    Wire old(zmq::socket_type::dealer, two.config.peer_binds[0]);
     old.send(
         {encode_preamble({.version = kVersions.newest + 1, .from = NodeId(1), .to = NodeId(2)}),
          "?"});
@@ -226,7 +226,7 @@ TEST_F(TwoNodes, AnOlderReleaseIsToldSo) {
 TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {
     two.config.link.takeover = Duration::zero();
     ToyNode twin{1, ports};
-    twin.config.peer_bind = loopback(free_port());
+    twin.config.peer_binds = {loopback(free_port())};
     for (ToyNode* node : {&one, &twin}) {
         node->scripts[A].start = [](Context& me) { me.set_timer(1, 10ms); };
         node->scripts[A].timer = [](Context& me, TimerId) {
@@ -244,7 +244,7 @@ TEST_F(TwoNodes, OfTwoProcessesWithOneIdTheLaterOneIsTold) {
 
 TEST_F(TwoNodes, ANodeThatMeetsItselfSaysSo) {
     two.start();
-    Wire twin(zmq::socket_type::dealer, two.config.peer_bind);
+    Wire twin(zmq::socket_type::dealer, two.config.peer_binds[0]);
     twin.send({encode_preamble({.version = kVersions.newest,
                                 .cluster = cluster_hash("toys"),
                                 .from = NodeId(2),

@@ -111,7 +111,7 @@ ToyNode::ToyNode(std::uint32_t id, std::vector<std::uint16_t> peer_ports) {
     config.cluster = "toys";
     for (std::uint32_t i = 0; i < peer_ports.size(); ++i)
         config.members.push_back({.node = NodeId(i + 1), .peer = loopback(peer_ports[i])});
-    config.peer_bind = loopback(peer_ports[id - 1]);
+    config.peer_binds = {loopback(peer_ports[id - 1])};
     config.client_bind = loopback(free_port());
     config.logger = std::make_shared<spdlog::logger>("toys", std::make_shared<LineSink>(lines_));
     config.on_fatal = [fatals = fatals_](const std::string& text) { fatals->add(text); };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 // The relay's side of the connections between nodes, in virtual time and without sockets.
-#include "etcd/member/peer_bridge.hpp"
+#include "etcd/relay/peer_bridge.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,8 +9,8 @@ namespace raftbus {
 namespace peer_bridge_test {
 
 using namespace std::chrono_literals;
-using etcd::member::LocalEnd;
-using etcd::member::PeerBridge;
+using etcd::LocalEnd;
+using etcd::PeerBridge;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "etcd/member/relay.hpp"
+#include "etcd/relay/relay.hpp"
 
 #include <sys/epoll.h>
 #include <unistd.h>
@@ -11,7 +11,7 @@
 
 #include "base/net/sockets.hpp"
 
-namespace raftbus::etcd::member {
+namespace raftbus::etcd {
 namespace {
 
 constexpr int kSourceBits = 2;
@@ -269,4 +269,4 @@ void Relay::on_check() {
     }
 }
 
-}  // namespace raftbus::etcd::member
+}  // namespace raftbus::etcd

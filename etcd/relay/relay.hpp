@@ -13,9 +13,9 @@
 
 #include "base/net/server.hpp"
 #include "base/types.hpp"
-#include "etcd/member/peer_bridge.hpp"
+#include "etcd/relay/peer_bridge.hpp"
 
-namespace raftbus::etcd::member {
+namespace raftbus::etcd {
 
 struct RelayOptions {
     net::TlsFiles server, client;
@@ -132,4 +132,4 @@ private:
     net::Server sockets_;
 };
 
-}  // namespace raftbus::etcd::member
+}  // namespace raftbus::etcd

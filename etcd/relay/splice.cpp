@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "etcd/member/splice.hpp"
+#include "etcd/relay/splice.hpp"
 
 #include <sys/epoll.h>
 
 #include "base/net/sockets.hpp"
 
-namespace raftbus::etcd::member {
+namespace raftbus::etcd {
 namespace {
 
 class SocketEnd final : public LocalEnd {
@@ -114,4 +114,4 @@ std::string Splice::failure() const {
     return "the peer closes the connection: it is starting, or rejects this node's certificate";
 }
 
-}  // namespace raftbus::etcd::member
+}  // namespace raftbus::etcd

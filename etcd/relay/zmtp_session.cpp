@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "bus/peers/zmtp_session.hpp"
+#include "etcd/relay/zmtp_session.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.hpp"
 
-namespace raftbus {
+namespace raftbus::etcd {
 namespace {
 
 // A greeting has a signature of 10 bytes, two bytes of the version, the mechanism, and zeros.
@@ -171,4 +171,4 @@ bool ZmtpSession::next_piece() {
     return true;
 }
 
-}  // namespace raftbus
+}  // namespace raftbus::etcd

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
 // A ZmtpSession against the sockets of libzmq, and against bytes that are not ZMTP.
-#include "bus/peers/zmtp_session.hpp"
+#include "etcd/relay/zmtp_session.hpp"
 
 #include <gtest/gtest.h>
 
 #include "base/os/clock.hpp"
 #include "base/random.hpp"
-#include "tests/bus/toy_node.hpp"
 
 namespace raftbus {
 namespace zmtp_session_test {
 
 using namespace std::chrono_literals;
+using etcd::ZmtpSession;
 using Role = ZmtpSession::Role;
 using Message = std::vector<std::string>;
 
@@ -68,13 +68,13 @@ public:
           socket(context_,
                  role == Role::dealer ? zmq::socket_type::router : zmq::socket_type::dealer),
           raw_(context_, zmq::socket_type::stream) {
-        const std::string endpoint = testing::loopback(testing::free_port());
         socket.set(zmq::sockopt::linger, 0);
         socket.set(zmq::sockopt::heartbeat_ivl, milliseconds_of(heartbeat));
         socket.set(zmq::sockopt::heartbeat_timeout, 60'000);
         raw_.set(zmq::sockopt::linger, 0);
-        (role == Role::dealer ? socket : raw_).bind(endpoint);
-        (role == Role::dealer ? raw_ : socket).connect(endpoint);
+        zmq::socket_t& listener = role == Role::dealer ? socket : raw_;
+        listener.bind("tcp://127.0.0.1:*");
+        (role == Role::dealer ? raw_ : socket).connect(listener.get(zmq::sockopt::last_endpoint));
         EXPECT_TRUE(carry_until([this] { return session.zmtp.ready(); }));
     }
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MPL-2.0
-#include "etcd/member/peer_bridge.hpp"
+#include "etcd/relay/peer_bridge.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.hpp"
-#include "bus/peers/zmtp_session.hpp"
+#include "etcd/relay/zmtp_session.hpp"
 
-namespace raftbus::etcd::member {
+namespace raftbus::etcd {
 namespace {
 
 constexpr std::size_t kRelayNotesPerTurn = 256;
@@ -195,4 +195,4 @@ void PeerBridge::on_closed(const End& end) {
     lanes_.relay().send(RelayNote::lost, end.link());
 }
 
-}  // namespace raftbus::etcd::member
+}  // namespace raftbus::etcd

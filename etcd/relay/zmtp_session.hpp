@@ -16,7 +16,7 @@
 #include "bus/client_port/frame_scanner.hpp"
 #include "bus/frames.hpp"
 
-namespace raftbus {
+namespace raftbus::etcd {
 
 // Invariants: no message passes in either direction before the other end's READY, and a command
 // never interrupts a message.
@@ -77,4 +77,4 @@ private:
     std::string_view header_left_, body_left_;
 };
 
-}  // namespace raftbus
+}  // namespace raftbus::etcd

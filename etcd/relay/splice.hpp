@@ -11,7 +11,7 @@
 
 #include "base/net/stream.hpp"
 
-namespace raftbus::etcd::member {
+namespace raftbus::etcd {
 
 // The side of a splice that is on this machine.
 class LocalEnd {
@@ -89,4 +89,4 @@ private:
     std::string connect_error_;
 };
 
-}  // namespace raftbus::etcd::member
+}  // namespace raftbus::etcd

@@ -13,9 +13,9 @@
 
 #include "bus/peers/link_options.hpp"
 #include "bus/peers/relay_lanes.hpp"
-#include "etcd/member/splice.hpp"
+#include "etcd/relay/splice.hpp"
 
-namespace raftbus::etcd::member {
+namespace raftbus::etcd {
 
 // After attach(), only the relay's strand uses the bridge. The bridge must outlive its ends.
 //
@@ -69,4 +69,4 @@ private:
     Moment ping_at_;  // All links send their pings together, which takes one wake-up.
 };
 
-}  // namespace raftbus::etcd::member
+}  // namespace raftbus::etcd
