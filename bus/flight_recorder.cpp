@@ -14,6 +14,7 @@ namespace {
 constexpr int kAddressBits = 40;
 constexpr std::uint64_t kAddressMask = (std::uint64_t(1) << kAddressBits) - 1;
 constexpr int kKindShift = kAddressBits + 8;
+constexpr int kRefusalShift = kKindShift + 8;
 // The numbers of a cause and of a request take 48 bits; the request's node takes the rest of both.
 constexpr int kNumberBits = 48;
 constexpr std::uint64_t kNumberMask = (std::uint64_t(1) << kNumberBits) - 1;
@@ -26,6 +27,15 @@ Address unpack(std::uint64_t word) {
     return {NodeId(static_cast<std::uint32_t>(word >> 8)), static_cast<ActorName>(word & 0xff)};
 }
 
+// Returns the message's name, and the fields that the recorder keeps.
+std::string message_text(const FlightEvent& event) {
+    std::string text(name_of(event.type));
+    if (event.term) text += fmt::format(" term={}", event.term.value);
+    if (event.refusal != VoteRefusal::none)
+        text += fmt::format(" granted=no why={}", to_string(event.refusal));
+    return text;
+}
+
 }  // namespace
 
 void FlightRecorder::record(const FlightEvent& e) {
@@ -34,7 +44,7 @@ void FlightRecorder::record(const FlightEvent& e) {
     const std::array<std::uint64_t, kWords> words = {
         static_cast<std::uint64_t>(e.when.time_since_epoch().count()),
         pack(e.other) | std::uint64_t(e.actor) << kAddressBits |
-            std::uint64_t(e.kind) << kKindShift,
+            std::uint64_t(e.kind) << kKindShift | std::uint64_t(e.refusal) << kRefusalShift,
         pack(e.cause.sender) | std::uint64_t(e.type) << kAddressBits,
         e.term.value,
         e.number,
@@ -58,7 +68,8 @@ std::optional<FlightEvent> FlightRecorder::read(std::uint64_t n) const {
 
     FlightEvent e;
     e.when = Moment(Duration(static_cast<std::int64_t>(words[0])));
-    e.kind = static_cast<FlightKind>(words[1] >> kKindShift);
+    e.kind = static_cast<FlightKind>(words[1] >> kKindShift & 0xff);
+    e.refusal = static_cast<VoteRefusal>(words[1] >> kRefusalShift);
     e.actor = static_cast<ActorName>(words[1] >> kAddressBits & 0xff);
     e.other = unpack(words[1]);
     e.type = static_cast<std::uint32_t>(words[2] >> kAddressBits);
@@ -103,7 +114,6 @@ Recorded recorded_by(const std::vector<const FlightRecorder*>& recorders,
 TraceEvent recalled(NodeId node, std::uint64_t sequence, const FlightEvent& event,
                     Duration wall_ahead) {
     const bool sent = event.kind == FlightKind::sent;
-    const std::string type(name_of(event.type));
     return {.node = node,
             .sequence = sequence,
             .wall = WallTime((event.when + wall_ahead).time_since_epoch().count()),
@@ -111,13 +121,13 @@ TraceEvent recalled(NodeId node, std::uint64_t sequence, const FlightEvent& even
             .kind = sent ? TraceKind::sent : TraceKind::handled,
             .actor = event.actor,
             .other = event.other,
-            .type = type,
+            .type = std::string(name_of(event.type)),
             .term = event.term,
             .message = {sent ? Address{node, event.actor} : event.other, event.number},
             .cause = event.cause,
             .request = event.request,
             .took_us = sent ? 0 : kTookUnknown,
-            .text = event.term ? fmt::format("{} term={}", type, event.term.value) : type};
+            .text = message_text(event)};
 }
 
 std::string to_text(NodeId node, const FlightEvent& e) {
@@ -127,8 +137,7 @@ std::string to_text(NodeId node, const FlightEvent& e) {
     if (e.kind == FlightKind::timer) return head + fmt::format(" timer {}", e.type);
     if (e.kind == FlightKind::job) return head + fmt::format(" job {} done", e.type);
     std::string text = head + fmt::format(" {} {} {}", e.kind == FlightKind::sent ? "->" : "<-",
-                                          to_text(e.other), name_of(e.type));
-    if (e.term) text += fmt::format(" term={}", e.term.value);
+                                          to_text(e.other), message_text(e));
     text += fmt::format(" #{}", e.number);
     if (e.kind == FlightKind::sent && e.cause)
         text += fmt::format(" because of {} #{}", to_text(e.cause.sender), e.cause.number);

@@ -31,12 +31,19 @@ struct FlightEvent {
     std::uint64_t number = 0;          // of the message
     MessageId cause;                   // of the message
     RequestId request;
+    VoteRefusal refusal = VoteRefusal::none;  // of the message
 };
+
+inline VoteRefusal vote_refusal_of(const AnyMessage& message) {
+    if (const auto* reply = message.get_if<PreVoteReply>()) return reply->why;
+    if (const auto* reply = message.get_if<RequestVoteReply>()) return reply->why;
+    return VoteRefusal::none;
+}
 
 // "12.345678 n1.replicator -> n2.replicator AppendEntries term=7 #1042"
 std::string to_text(NodeId node, const FlightEvent& event);
-// A message that was sent or handled, without any field but its term. `wall_ahead`: of the steady
-// clock.
+// A message that was sent or handled, with only its term and the refusal of a vote. `wall_ahead`:
+// of the steady clock.
 TraceEvent recalled(NodeId node, std::uint64_t sequence, const FlightEvent& event,
                     Duration wall_ahead);
 

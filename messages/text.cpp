@@ -33,7 +33,7 @@ private:
         if (own_form<NodeId, Duration, EntryId, Address, RequestId, RoleName, Refusal, ReadMode,
                      SaveStage, BatchKind, ChangeKind, WatchEnd, WatchOnly, KeyEvent, HistoryCut,
                      LeaseForm, SortBy, Obstacle, Incarnation::Cause, Incident::Reason, BackupFault,
-                     ViewFault, AlarmCause, Configuration, Batch>(type, object))
+                     ViewFault, AlarmCause, VoteRefusal, Configuration, Batch>(type, object))
             return;
         switch (type.kind) {
             case TypeKind::boolean:
@@ -88,6 +88,7 @@ private:
     void value(AlarmCause v) { text += name_of_cause(v); }
     void value(RoleName v) { text += to_string(v); }
     void value(Refusal v) { text += to_string(v); }
+    void value(VoteRefusal v) { text += to_string(v); }
     void value(ReadMode v) { text += v == ReadMode::lease ? "lease" : "confirm"; }
     void value(SaveStage v) { one_of(v, {"waiting", "saving", "done"}); }
     void value(BatchKind v) { text += to_string(v); }
@@ -165,6 +166,7 @@ private:
                (named({"repeated_in"}) && is_default<std::optional<Term>>(type, object)) ||
                (named({"by", "public_key"}) &&
                 (is_default<std::string>(type, object) || is_default<SharedBytes>(type, object))) ||
+               is_default<VoteRefusal>(type, object) ||
                is_default<std::vector<NodeAlarm>>(type, object) ||
                is_default<SharedFields>(type, object);
     }
@@ -285,6 +287,26 @@ std::string_view to_string(Refusal refusal) {
             return "invalid";
         case Refusal::body_missing:
             return "body-missing";
+    }
+    return "unknown";
+}
+
+std::string_view to_string(VoteRefusal refusal) {
+    switch (refusal) {
+        case VoteRefusal::none:
+            return "none";
+        case VoteRefusal::stale_term:
+            return "stale-term";
+        case VoteRefusal::has_leader:
+            return "has-leader";
+        case VoteRefusal::already_voted:
+            return "already-voted";
+        case VoteRefusal::stale_log:
+            return "stale-log";
+        case VoteRefusal::leader_lease:
+            return "leader-lease";
+        case VoteRefusal::rebuilding:
+            return "rebuilding";
     }
     return "unknown";
 }

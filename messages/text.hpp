@@ -26,6 +26,7 @@ namespace raftbus {
 std::optional<RequestId> request_from_text(std::string_view text);
 std::string_view to_string(RoleName role);
 std::string_view to_string(Refusal refusal);
+std::string_view to_string(VoteRefusal refusal);
 // "[n1, n2, n3]"; joint "[n1, n2]>[n1, n2, n3]"; with learners "[n1] learners=[n2]"
 [[gnu::cold]] std::string to_text(const Configuration& configuration);
 std::string_view to_string(BatchKind kind);

@@ -19,6 +19,13 @@ std::string term_text(Term term) {
     return "term " + std::to_string(term.value);
 }
 
+// Raft §5.4.1. A node that has forgotten what it acknowledged cannot tell whose log is behind.
+VoteRefusal judge_log(EntryId candidate_last, const LogStatus& status) {
+    if (status.forgetful) return VoteRefusal::rebuilding;
+    return candidate_last.at_least_as_up_to_date_as(status.last) ? VoteRefusal::none
+                                                                 : VoteRefusal::stale_log;
+}
+
 }  // namespace
 
 Election::Election(Context& context, const RaftOptions& options, HardState saved)
@@ -103,9 +110,11 @@ void Election::on(const PreVote& request, const Envelope& envelope) {
 // Diss. §9.6 and §4.2.3: not while a leader is heard. Term and vote do not change here.
 void Election::handle_pre_vote(const HandlePreVote& task, const LogStatus& status) {
     const bool up_to_date = task.request.last.at_least_as_up_to_date_as(status.last);
-    const bool granted =
-        task.request.term > term() && !leader_is_heard(status) && !status.forgetful && up_to_date;
-    reply(task, granted);
+    const VoteRefusal why = task.request.term <= term() ? VoteRefusal::stale_term
+                            : leader_is_heard(status)   ? VoteRefusal::has_leader
+                                                        : judge_log(task.request.last, status);
+    const bool granted = why == VoteRefusal::none;
+    reply(task, why);
     const NodeId rival = task.asked.from.node;
     if (!up_to_date) skip_turn_of(rival);
     if (granted && is<PreCandidate>() && yields_to(self_, status.last, rival, task.request.last))
@@ -160,20 +169,21 @@ void Election::on(const RequestVote& request, const Envelope& envelope) {
     enqueue(HandleRequestVote{request, envelope});
 }
 
-// Raft §5.2, §5.4.1: one vote a term, first come first served, for a log that is not behind. A node
-// that has forgotten what it acknowledged cannot tell whose log is.
+// Raft §5.2, §5.4.1: one vote a term, first come first served, for a log that is not behind.
 void Election::decide_vote(const HandleRequestVote& task, const LogStatus& status) {
     CHECK(!is<Candidate>());
     CHECK(!is<Leader>(), "those refuse without a fence");
     if (task.request.forced) changes_.lost(LeaderLoss::handover);
     const NodeId candidate = task.asked.from.node;
     const bool free = !vote() || vote() == candidate;
-    if (task.request.term == term() && free && !status.forgetful &&
-        task.request.last.at_least_as_up_to_date_as(status.last)) {
+    const VoteRefusal why = task.request.term != term() ? VoteRefusal::stale_term
+                            : !free                     ? VoteRefusal::already_voted
+                                                        : judge_log(task.request.last, status);
+    if (why == VoteRefusal::none) {
         hard_state_.vote = candidate;
         election_timeout_.start(draw_campaign_timeout());
     }
-    save(HandleRequestVote{task.request, task.asked, status.nearly_full});  // then the reply
+    save(HandleRequestVote{task.request, task.asked, status.nearly_full, why});  // then the reply
 }
 
 void Election::on(const RequestVoteReply& reply, const Envelope& envelope) {
@@ -277,7 +287,7 @@ void Election::on(const Fenced& fenced, const Envelope&) {
     under_way_ = std::monostate{};
     if (auto* promised = std::get_if<Promised>(&fenced.outcome)) {
         CHECK(!fence.forced, "a forced fence is never refused");
-        refuse(task);
+        refuse(task, VoteRefusal::leader_lease);
         if (std::holds_alternative<StartPreVote>(task) ||
             std::holds_alternative<StartElection>(task))
             wait_for_lease(promised->remaining);
@@ -306,9 +316,11 @@ void Election::carry_out(const Task& task, const LogStatus& status) {
 }
 
 // Only peers wait for an answer.
-void Election::refuse(const Task& task) {
-    if (auto* t = std::get_if<HandlePreVote>(&task)) reply(*t, false);
-    if (auto* t = std::get_if<HandleRequestVote>(&task)) reply(*t, false);
+void Election::refuse(const Task& task, std::optional<VoteRefusal> why) {
+    if (auto* t = std::get_if<HandlePreVote>(&task))
+        reply(*t, why.value_or(t->why_invalid(term())));
+    if (auto* t = std::get_if<HandleRequestVote>(&task))
+        reply(*t, why.value_or(t->why_invalid(term())));
 }
 
 // Makes term and vote durable, then finishes the task; at once if they are durable already.
@@ -335,10 +347,14 @@ void Election::on(const HardStateSaved& done, const Envelope&) {
 }
 
 void Election::after_save(const Task& task) {
-    if (auto* t = std::get_if<HandleRequestVote>(&task))
-        reply(*t, vote() == t->asked.from.node);
-    else if (std::holds_alternative<StartElection>(task))
+    if (auto* t = std::get_if<HandleRequestVote>(&task)) {
+        // A repeated request gets the saved vote, even if the log has grown meanwhile.
+        const bool granted = vote() == t->asked.from.node;
+        CHECK(granted || t->decision != VoteRefusal::none, "a refusal has a reason");
+        reply(*t, granted ? VoteRefusal::none : t->decision);
+    } else if (std::holds_alternative<StartElection>(task)) {
         request_votes();
+    }
     maybe_stopped();
 }
 
@@ -520,8 +536,8 @@ void Election::set_leader(NodeId leader) {
 }
 
 template <class PeerRequest>
-void Election::reply(const PeerRequest& task, bool granted) {
-    context_.reply(task.asked, task.reply(granted, term(), options_.disk));
+void Election::reply(const PeerRequest& task, VoteRefusal why) {
+    context_.reply(task.asked, task.reply(why, term(), options_.disk));
 }
 
 template <class M>

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -121,7 +122,8 @@ private:
     void enqueue(Task task);
     void begin_next();
     void carry_out(const Task& task, const LogStatus& status);
-    void refuse(const Task& task);
+    // Without a reason, the task is no longer valid, and knows why.
+    void refuse(const Task& task, std::optional<VoteRefusal> why = {});
     void save(Task task);
     void after_save(const Task& task);
 
@@ -157,7 +159,7 @@ private:
     bool may_jump_the_timeout() const { return options_.lease ? !term() : options_.fast_failover; }
 
     template <class PeerRequest>
-    void reply(const PeerRequest& task, bool granted);
+    void reply(const PeerRequest& task, VoteRefusal why);
     template <class M>
     void ask_peers(const std::vector<NodeId>& voters, const M& message);
 

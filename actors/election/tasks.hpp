@@ -34,6 +34,8 @@ struct ElectionState {
 //   fence(current)      the fence that it needs while this node is in term `current`;
 //   still_valid(state)  false: there is nothing left to decide, so it needs no fence;
 //   replaces(older)     a waiting task of the same type is superseded.
+// A peer's request also has
+//   why_invalid(current)  the reason for the refusal if still_valid() is false.
 
 // A peer asks whether this node would vote for it.
 struct HandlePreVote {
@@ -46,8 +48,11 @@ struct HandlePreVote {
         return request.term > state.term && !state.leads();
     }
     bool replaces(const HandlePreVote& older) const { return older.asked.from == asked.from; }
-    PreVoteReply reply(bool granted, Term current, std::uint64_t disk) const {
-        return {request.term, granted, current, disk};
+    VoteRefusal why_invalid(Term current) const {
+        return request.term > current ? VoteRefusal::has_leader : VoteRefusal::stale_term;
+    }
+    PreVoteReply reply(VoteRefusal why, Term current, std::uint64_t disk) const {
+        return {request.term, why == VoteRefusal::none, current, disk, why};
     }
     RAFTBUS_STATE(request, asked);
 };
@@ -56,7 +61,8 @@ struct HandlePreVote {
 struct HandleRequestVote {
     RequestVote request;
     Envelope asked;
-    bool nearly_full = false;  // this node's log, when the vote was decided
+    bool nearly_full = false;                  // this node's log, when the vote was decided
+    VoteRefusal decision = VoteRefusal::none;  // The reply carries it once the vote is saved.
 
     Fence fence(Term current) const { return {std::max(request.term, current), request.handover}; }
     // A candidate or leader has voted for itself in its term.
@@ -65,10 +71,13 @@ struct HandleRequestVote {
                (request.term == state.term && !state.campaigns_or_leads());
     }
     bool replaces(const HandleRequestVote& older) const { return older.asked.from == asked.from; }
-    RequestVoteReply reply(bool granted, Term current, std::uint64_t disk) const {
-        return {request.term, granted, current, disk, nearly_full};
+    VoteRefusal why_invalid(Term current) const {
+        return request.term < current ? VoteRefusal::stale_term : VoteRefusal::already_voted;
     }
-    RAFTBUS_STATE(request, asked, nearly_full);
+    RequestVoteReply reply(VoteRefusal why, Term current, std::uint64_t disk) const {
+        return {request.term, why == VoteRefusal::none, current, disk, nearly_full, why};
+    }
+    RAFTBUS_STATE(request, asked, nearly_full, decision);
 };
 
 // Ask the others whether they would vote for this node.

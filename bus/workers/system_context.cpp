@@ -30,7 +30,8 @@ void SystemContext::begin_message(const Envelope& envelope, const AnyMessage& me
                             .term = term_of(message),
                             .number = envelope.number,
                             .cause = envelope.cause,
-                            .request = envelope.request});
+                            .request = envelope.request,
+                            .refusal = vote_refusal_of(message)});
     trace_message(TraceKind::handled, envelope, message);
 }
 
@@ -73,7 +74,8 @@ void SystemContext::post(Address to, AnyMessage&& message, const Cause& cause) {
                             .term = term_of(message),
                             .number = envelope.number,
                             .cause = cause.message,
-                            .request = cause.request});
+                            .request = cause.request,
+                            .refusal = vote_refusal_of(message)});
     trace_message(TraceKind::sent, envelope, message);
     parts_.post->send(envelope, message);
 }

@@ -22,6 +22,17 @@ namespace raftbus {
 
 // ---- to elections
 
+// The reason why a node refuses a vote or a pre-vote. It serves only traces: no node acts on it.
+enum class VoteRefusal : std::uint8_t {
+    none,           // The vote is granted, or the sender's release reports no reasons.
+    stale_term,     // The voter is past the requested term, or for a pre-vote already in it.
+    has_leader,     // The voter leads, or has heard a leader within the election timeout.
+    already_voted,  // The voter has voted for another node in this term.
+    stale_log,      // The voter's log is more up to date than the candidate's.
+    leader_lease,   // The voter has promised a leader not to vote yet.
+    rebuilding,     // The voter's data is new or was lost, so it cannot compare logs.
+};
+
 // election -> peer's election: Asks whether a vote would be granted. A node sends it after its
 // election timeout, and becomes a candidate only if a majority agrees. The receiver changes neither
 // its term nor its vote, so a node that was cut off cannot depose a working leader (Raft
@@ -39,7 +50,11 @@ struct PreVoteReply {
     Term current;          // The sender's current term.
     // The ID of the sender's data directory, which reveals a replaced disk.
     std::uint64_t disk = 0;
-    RAFTBUS_FIELDS(PreVoteReply, term, granted, current, disk);
+    // The reason for a refusal: stale-term, has-leader, stale-log (the receiver's log is behind),
+    // leader-lease, or rebuilding (the sender's data is new or was lost).
+    VoteRefusal why = VoteRefusal::none;
+    RAFTBUS_FIELDS(PreVoteReply, term, granted, current, disk, why);
+    std::size_t fields_in_use() const { return why == VoteRefusal::none ? 4 : 5; }
 };
 
 // candidate's election -> peer's election: Asks for a vote in an election. The candidate sends it
@@ -62,7 +77,11 @@ struct RequestVoteReply {
     // The ID of the sender's data directory, which reveals a replaced disk.
     std::uint64_t disk = 0;
     bool nearly_full = false;  // Whether the sender's log is nearly full, as in LogRoom.
-    RAFTBUS_FIELDS(RequestVoteReply, term, granted, current, disk, nearly_full);
+    // The reason for a refusal: stale-term, already-voted, stale-log (the candidate's log is
+    // behind), leader-lease, or rebuilding (the sender's data is new or was lost).
+    VoteRefusal why = VoteRefusal::none;
+    RAFTBUS_FIELDS(RequestVoteReply, term, granted, current, disk, nearly_full, why);
+    std::size_t fields_in_use() const { return why == VoteRefusal::none ? 5 : 6; }
 };
 
 // leader's replicator -> follower's election: Tells a follower to start an election at once. The

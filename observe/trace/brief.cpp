@@ -52,6 +52,7 @@ constexpr BriefField kBriefFields[] = {
     {"*", "target", "target"},
     {"*", "peer", "peer"},
     {"*Refused", "why", "why"},
+    {"*VoteReply", "why", "why"},
 };
 
 constexpr std::size_t kWideColumns = 100;

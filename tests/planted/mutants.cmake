@@ -29,7 +29,8 @@ mutate(fence_reports_commit actors/replicator/replicator.cpp
     AFTER [[LogStatus{.last =]] REPLACE [[log_.last()]]
     BY [[EntryId{log_.commit(), log_.tail().term_at(log_.commit()).value_or(Term())}]])
 mutate(speaks_then_saves actors/election/election.cpp
-    REPLACE [[hard_state_.vote = candidate;]] BY [[hard_state_.vote = candidate; reply(task, true);]])
+    REPLACE [[hard_state_.vote = candidate;]]
+    BY [[hard_state_.vote = candidate; reply(task, why);]])
 
 # ---- entries
 

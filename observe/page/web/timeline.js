@@ -6,7 +6,7 @@
 const SENT = 0, MARK = 2, MINUTE = 60e6;
 
 const nodeOf = address => parseInt(address.slice(1));
-const fieldOf = (message, name) => message.text.match(`\\b${name}=n?(\\w+)`)?.[1];
+const fieldOf = (message, name) => message.text.match(`\\b${name}=(?:n(?=\\d))?(\\w+)`)?.[1];
 const crosses = message => nodeOf(message.from) !== nodeOf(message.to);
 const kindOf = ({ type }) => /Vote|TimeoutNow/.test(type) ? "votes" : /^(Heartbeat|CompareDigest|Introduction)/.test(type) ? "beats" : "entries";
 
@@ -61,10 +61,24 @@ function applyMessage(nodes, message) {
   }
 }
 
+// The keys are the names of VoteRefusal in messages/raft/raft.hpp.
+const VOTE_REFUSALS = {
+  "stale-term": "the candidate's term is out of date",
+  "has-leader": "the cluster still has a leader",
+  "already-voted": "it has voted for another node",
+  "stale-log": "the candidate's log is behind",
+  "leader-lease": "a leader's lease has not ended",
+  "rebuilding": "its own data is new or was lost",
+};
+
 // A sentence for those who do not know Raft; undefined if the message is no news.
 function sentenceOf(message) {
   const from = `n${nodeOf(message.from)}`, to = `n${nodeOf(message.to)}`;
   const term = () => fieldOf(message, "term"), peer = () => fieldOf(message, "peer") ? `n${fieldOf(message, "peer")}` : "a node";
+  const because = () => {
+    const reason = VOTE_REFUSALS[message.text.match(/ why=(\S+)/)?.[1]];
+    return reason ? `, because ${reason}` : "";
+  };
   switch (message.type) {
     case "PeerLost": return `${from} loses its connection to ${peer()}.`;
     case "PeerUp": return `${from} connects to ${peer()}.`;
@@ -72,8 +86,9 @@ function sentenceOf(message) {
     case "TimeoutNow": return `${from} transfers leadership to ${to}.`;
     case "PreVote": return `${from} has no contact with a leader. To avoid disrupting one, it first asks whether the other nodes would elect it for term ${term()}.`;
     case "RequestVote": return `${from} starts the election for term ${term()}, and votes for itself.`;
+    case "PreVoteReply": return because() ? `${from} would not vote for ${to} in term ${term()}${because()}.` : undefined;
     case "RequestVoteReply":
-      return `${from} ${{ yes: "votes for", no: "does not vote for" }[fieldOf(message, "granted")] ?? "answers"} ${to} in term ${term()}.`;
+      return `${from} ${{ yes: "votes for", no: "does not vote for" }[fieldOf(message, "granted")] ?? "answers"} ${to} in term ${term()}${because()}.`;
     case "Lead": return `${from} has a majority of the votes, and is the leader of term ${term()}. It has every acknowledged write, and accepts new ones.`;
   }
 }

@@ -13,6 +13,7 @@ from harness.client import pack, unpack
 from harness.cluster import PROGRAM, ROOT, Cluster, eventually
 from observability.diagnosis_test import ask_node
 from harness.secure import SecureCluster
+from harness.terminal import Terminal
 
 SEQUENCE, TYPE, TEXT = 1, 7, 14  # places in an event
 
@@ -49,6 +50,29 @@ class Trace(unittest.TestCase):
                              rf"(?s)Set +{key} .*AppendEntries.*Reply .*slowest step")
         self.assertIn("no request matches", self.trace("last", "--view", "path", "--key", "other", exits=1).stderr)
         self.assertIn("trace last --view path", self.trace("--view", "path", exits=2).stderr)
+
+    def test_every_view_shows_why_a_vote_was_refused(self) -> None:
+        file = self.cluster.directory / "refusal.rbt"
+        recorder = self.enterContext(subprocess.Popen([*self.command, "record", "-w", file], stderr=subprocess.DEVNULL))
+        self.addCleanup(recorder.kill)
+
+        def is_refused() -> bool:  # A follower that does not hear the leader asks the other follower in vain.
+            leader = max((self.cluster.status(number) or {}).get("leader", 0) for number in self.cluster.nodes)
+            for number, node in self.cluster.nodes.items():
+                ask_node(node, ask="faults", deaf_to=1 << leader if number == leader % 3 + 1 else 0)
+            return file.exists() and b"why=has-leader" in file.read_bytes()
+        eventually(is_refused, "a refusal is recorded")
+        recorder.send_signal(signal.SIGINT)
+        recorder.wait()
+        for source in ["read", file], ["last", "10m"]:
+            for view in "text", "ladder", "tree", "mermaid", "perfetto", "shiviz":
+                with self.subTest(source=source[0], view=view):
+                    shown = subprocess.check_output([*self.command, *source, "--type", "*Vote*", "--view", view],
+                                                    stderr=subprocess.DEVNULL)
+                    self.assertIn(b"why=has-leader", shown)
+        for view in "text", "ladder", "tree":
+            with Terminal([*self.command, "read", file, "--type", "*Vote*", "--view", view]) as terminal:
+                self.assertRegex(terminal.finish()[1], r"voteGranted=no[\s│|]+why=has-leader")
 
     def test_each_listener_has_its_own_rate_and_an_exact_count_of_the_rest(self):
         listeners = {rate: self.listen(1 + rate, rate) for rate in (0, 5)}

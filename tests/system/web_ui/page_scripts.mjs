@@ -5,13 +5,25 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { runInThisContext } from "node:vm";
 
-const source = ["bytes", "diff", "requests"].map(name => readFileSync(new URL(`../../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
+const source = ["bytes", "diff", "requests", "timeline"].map(name => readFileSync(new URL(`../../../observe/page/web/${name}.js`, import.meta.url), "utf8")).join("");
 const { labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange } = runInThisContext(
   `${source}; ({ labelOf, keyOf, fromBinary, layOutJson, formOf, textOf, dataOf, diffLines, comparableLines, splitAtChange })`);
 const { previewOf, readableOf, binaryLines, labelOfTyped, fieldTextOf } = runInThisContext("({ previewOf, readableOf, binaryLines, labelOfTyped, fieldTextOf })");
 
 /** Returns all sequences of at most `length` parts. */
 const sequences = (parts, length) => length ? [[], ...sequences(parts, length - 1).flatMap(rest => parts.map(part => [part, ...rest]))] : [[]];
+
+test("a refused vote has a sentence for each reason, and needs none", () => {
+  const sentenceOf = runInThisContext("sentenceOf");
+  const refusal = (type, more) => sentenceOf({ type, from: "n1.election", to: "n2.election", text: `${type} term=3 granted=no current=2${more}` });
+  const header = readFileSync(new URL("../../../messages/raft/raft.hpp", import.meta.url), "utf8");
+  const reasons = header.match(/enum class VoteRefusal[^}]*/)[0].match(/(?<=^ +)\w+(?=,)/gm).slice(1);
+  assert.notEqual(reasons.length, 0);
+  for (const reason of reasons)
+    for (const type of ["PreVoteReply", "RequestVoteReply"])
+      assert.match(refusal(type, ` why=${reason.replaceAll("_", "-")}`), /^n1 \w+ not vote for n2 in term 3, because /);
+  assert.equal(refusal("RequestVoteReply", ""), "n1 does not vote for n2 in term 3.");
+});
 
 test("a label determines its key", () => {
   for (const parts of sequences(["\xe2\x80\xb9", "\xe2\x80\xba", "2d", "\xf0\x9f\x90\x80", " ", "\n", "\xc3", "\xa9", "\xff", "\xef\xbb\xbf", "\xed\xa0\x80"], 4)) {
