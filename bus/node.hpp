@@ -54,6 +54,7 @@ public:
     }
     // A fault, for demonstrations: bit N drops what node N sends. From any thread.
     void drop_messages_of(std::uint64_t peers) { shared_.deaf_to = peers; }
+    std::uint64_t dropped_peers() const { return shared_.deaf_to; }
 
     // A port that passes requests to the node should be a strand of this pool.
     const std::shared_ptr<StrandPool>& pool() const { return shared_.config.pool; }

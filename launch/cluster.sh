@@ -66,6 +66,8 @@ source "$top/launch/nodes.sh"
 source "$top/launch/members.sh"
 # shellcheck source=launch/resize.sh
 source "$top/launch/resize.sh"
+# shellcheck source=launch/faults.sh
+source "$top/launch/faults.sh"
 # shellcheck source=launch/status.sh
 source "$top/launch/status.sh"
 # shellcheck source=launch/up.sh
@@ -305,7 +307,9 @@ main() {
     fi
     case $command in
     up) cmd_up "$@" ;;
-    down | status | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
+    cut) cmd_cut "$@" ;;
+    slow-disk) no_more "$command" 2 "$@" && cmd_slow_disk "$@" ;;
+    down | status | heal | wipe) no_more "$command" 0 "$@" && "cmd_$command" ;;
     add | page) no_more "$command" 1 "$@" && "cmd_$command" "$@" ;;
     kill | stop | start | restart | pause | resume | remove)
         no_more "$command" 1 "$@"

@@ -34,6 +34,8 @@ usage: launch/cluster.sh COMMAND      (COMMAND --help explains a command)
   start NODE      start a node that is down
   restart [NODE]  stop and start a node, or the whole cluster
   pause NODE      freeze a node, as if it hung; resume NODE continues it
+  cut NODE...     cut nodes off from the others; heal undoes all faults
+  slow-disk NODE  delay each disk sync of a node
   add [NODE]      add a member; remove NODE removes one
   logs NODE [-f]  show the end of a node's log, or follow it
   page [PORT]     serve the web UI, with controls for writes and faults
@@ -142,6 +144,38 @@ help_resume() {
 usage: launch/cluster.sh resume NODE
 
 Continues a paused node. NODE is an ID such as 2 or n2.
+END
+}
+
+help_cut() {
+    cat <<'END'
+usage: launch/cluster.sh cut NODE...
+       launch/cluster.sh cut 'NODE,...|NODE,...'
+
+Cuts these nodes off from the other nodes, until heal. The second form divides
+the cluster into groups, as in '1|2|3' or '1,2|3,4'. Cuts add up, and clients
+still reach every node. NODE is an ID such as 2 or n2, or the word leader.
+
+Each node drops the messages from the other side. A restarted node no longer
+drops any, but the other side still drops that node's messages.
+END
+}
+
+help_slow-disk() {
+    cat <<'END'
+usage: launch/cluster.sh slow-disk NODE [DELAY]
+
+Delays each sync of a node's log by DELAY, at most 10s (default 300ms), until
+heal or the node's restart. NODE is an ID such as 2 or n2, or the word leader.
+END
+}
+
+help_heal() {
+    cat <<'END'
+usage: launch/cluster.sh heal
+
+Undoes all faults: resumes paused nodes, restores cut links and slow disks, and
+starts the members that are down.
 END
 }
 

@@ -44,7 +44,7 @@ quoted() {
 advice() {
     local variables='' script=$self
     [[ -z ${RAFTBUS_HOME:-} ]] || variables+="RAFTBUS_HOME=$(quoted "$home") "
-    if [[ -n ${RAFTBUS_BIN:-} && ($1 =~ ^(up|start|restart|status|page|add|remove)$ || ${2:-} == leader) ]]; then
+    if [[ -n ${RAFTBUS_BIN:-} && ($1 =~ ^(up|start|restart|status|page|add|remove|heal)$ || ${2:-} == leader) ]]; then
         variables+="RAFTBUS_BIN=$(quoted "$bin") "
     fi
     [[ $script == */* && $script != *=* ]] || script=$top/launch/cluster.sh

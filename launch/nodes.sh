@@ -158,7 +158,8 @@ fail_without_leader() {
     done
     if $any_down || ((${#started_nodes[@]})); then steps+="${steps:+ && }$(advice up)"; fi
     [[ -z $steps ]] || fail "$1: a quorum of the ${#members[@]} nodes must be running" "$steps"
-    fail "$1, although all nodes are running" "$(advice up)   # waits for an election"
+    fail "$1, although all nodes are running" "$(advice up)   # waits for an election" \
+        "$(advice heal)   # restores links that were cut"
 }
 
 answers() {

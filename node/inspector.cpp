@@ -364,6 +364,9 @@ Value Inspector::answer(const Observed& observed, const Value& question) {
         log_.logger()->info("the log level is now {}", log_.levels());
         return log_.levels();
     }
+    if (ask == "injected")
+        return Value::Map{{"deaf_to", observed.node.dropped_peers()},
+                          {"sync_us", sync_delay_.load().count()}};
     if (ask != "faults") throw Failure(Exit::refused, "it does not support this query");
     cause_faults(observed.node, question);
     return true;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
-// debug: all that a bug report needs, in one file; and a summary of such a file.
+// debug: all that a bug report needs, in one file; a summary of such a file; injected faults.
 #include <fmt/chrono.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 #include <fstream>
+#include <ranges>
 #include <sstream>
 #include <thread>
 
@@ -15,6 +17,7 @@
 #include "cli/runner.hpp"
 #include "cli/verb.hpp"
 #include "messages/protocol/field.hpp"
+#include "observe/page/faults.hpp"
 #include "observe/why/diagnosis.hpp"
 #include "observe/why/diagnosis_text.hpp"
 
@@ -169,10 +172,22 @@ void print_bundle(const Output& output, const Value& summary) {
     output.out << "For all warnings and missing parts, run raftbus debug read FILE | less.\n";
 }
 
+Exit inject_fault(Session& session, const std::string& line) {
+    observe::page::Faults faults(*session.client);
+    faults.cause(line);
+    session.runner.note_change();
+    const std::vector<std::string> active = faults.active();
+    print_record(session.output, {{"faults", std::ranges::to<Value::List>(active)}},
+                 active.empty() ? "No link is cut, and no disk is slowed."
+                                : fmt::to_string(fmt::join(active, "\n")));
+    return Exit::done;
+}
+
 Exit run_debug(Session& session) {
     const std::vector<std::string>& words = session.options.words;
+    if (words[0] == "inject") return inject_fault(session, words[1]);
     if (words[0] != "bundle" && words[0] != "read")
-        refuse("debug", words[0], "is not a subcommand", "use bundle or read");
+        refuse("debug", words[0], "is not a subcommand", "use bundle, read or inject");
     const Value summary =
         words[0] == "read" ? read_bundle(words[1]) : make_bundle(session, words[1]);
     if (words[0] == "bundle") session.runner.note_change();
@@ -186,20 +201,26 @@ Verb debug_verb() {
     return {
         .name = "debug",
         .group = "Inspection",
-        .synopsis = "bundle|read FILE",
-        .summary = "create or read a debug bundle for a bug report",
+        .synopsis = "bundle|read FILE | inject FAULT",
+        .summary = "create or read a debug bundle, or inject a fault",
         .details =
             "bundle writes a .tar.gz file with each node's status, options, metrics, last 1000 "
             "server log lines, recorded events and system information. Everything except the "
             "status requires the node to run with --trace. The bundle lists anything that could "
-            "not be collected. read prints a summary of a bundle.",
+            "not be collected. read prints a summary of a bundle.\n"
+            "inject cuts links or slows a disk of nodes that run with --allow-faults. FAULT is one "
+            "argument: 'cut 1|2,3', 'slow-disk 3 300ms' or heal.",
         .examples =
             {{{"raftbus debug bundle report.tar.gz", "collect a bundle right after a problem"},
               {"raftbus debug read report.tar.gz", "show the diagnosis and the latest warnings"},
-              {"raftbus debug read report.tar.gz -o json", "print the summary as JSON"}}},
+              {"raftbus debug inject 'cut 2'",
+               "cut n2 of a test cluster off from the other nodes"}}},
         .words_min = 2,
         .words_max = 2,
-        .offline = [](const Options& options) { return options.words[0] != "bundle"; },
+        .offline =
+            [](const Options& options) {
+                return options.words[0] != "bundle" && options.words[0] != "inject";
+            },
         .run = run_debug};
 }
 

@@ -11,7 +11,6 @@
 #include "base/os/clock.hpp"
 #include "base/program/options.hpp"
 #include "clients/cpp/core/endpoints.hpp"
-#include "messages/protocol/field.hpp"
 
 namespace raftbus::observe::page {
 
@@ -23,11 +22,15 @@ namespace {
 constexpr std::uint64_t kCutNodesEnd = 64;
 // A survey waits for a paused node, so the pause leaves time for the commands.
 constexpr Duration kSurveyPause = 1s;
+// Where nodes can be paused, a survey must not wait long for them.
+constexpr Duration kPatienceWithPauses = 2s;
 
 }  // namespace
 
 Faults::Faults(const blocking::Client& like, Control control)
-    : like_(like.endpoints(), like.timeout(), like.key()), control_(std::move(control)) {
+    : like_(like.endpoints(), like.timeout(), like.key()),
+      control_(std::move(control)),
+      patience_(control_ ? kPatienceWithPauses : like.timeout()) {
     survey_members();
 }
 
@@ -49,6 +52,9 @@ void Faults::cause(std::string_view line) {
                                                                      : 2U))
         refuse("the fault", line, "is not valid",
                "use kill 2, cut 1|2,3, slow-disk 3 300ms, or heal");
+    if (!control_ && command != "cut" && command != "slow-disk" && command != "heal")
+        refuse("the fault", line, "needs control of the node's process",
+               "use launch/cluster.sh or raftbus demo");
     survey_members();
     if (command == "heal") return heal();
     if (command == "cut") return cut(words[1]);
@@ -69,13 +75,12 @@ void Faults::cause(std::string_view line) {
 
 std::vector<std::string> Faults::active() {
     const std::scoped_lock lock(mutex_);
-    if (steady_now() >= surveyed_ + kSurveyPause &&
-        std::ranges::any_of(std::views::values(injected_), &Injected::any))
-        survey_members();
+    if (steady_now() >= surveyed_ + kSurveyPause) survey_members();
     std::vector<std::string> sentences;
     for (const auto& [node, faults] : injected_) {
         if (!faults.process.empty())
             sentences.push_back(fmt::format("n{} was {}.", node, faults.process));
+        if (members_.at(node).refused) continue;  // The other faults have ended with its process.
         std::vector<std::uint64_t> unheard;
         for (const std::uint64_t peer : std::views::keys(members_))
             if (peer < kCutNodesEnd && (faults.deaf_to >> peer & 1) != 0) unheard.push_back(peer);
@@ -91,7 +96,6 @@ std::vector<std::string> Faults::active() {
 
 // If no node answers, the known members stay, so that they can be started again.
 void Faults::survey_members() {
-    const Moment asked = steady_now();
     std::set<std::string> endpoints(like_.endpoints().begin(), like_.endpoints().end());
     for (blocking::NodeView& member : std::views::values(members_)) {
         if (is_connectable(member.client)) endpoints.insert(member.client);
@@ -101,7 +105,7 @@ void Faults::survey_members() {
     try {
         blocking::Client client(std::ranges::to<std::vector>(endpoints), like_.timeout(),
                                 like_.key());
-        const std::vector<blocking::NodeView> nodes = blocking::survey(client, 2s);
+        const std::vector<blocking::NodeView> nodes = blocking::survey(client, patience_);
         members_.clear();
         for (const blocking::NodeView& node : nodes)
             if (!node.kind.empty()) members_[node.node] = node;
@@ -109,18 +113,23 @@ void Faults::survey_members() {
         if (members_.empty() || !failure.transient()) throw;
     }
     std::erase_if(injected_, [&](const auto& entry) { return !members_.contains(entry.first); });
-    forget_ended_faults(asked);
+    read_reports();
     surveyed_ = steady_now();
 }
 
-// Another program, such as the launcher, can start, resume or restart a node.
-void Faults::forget_ended_faults(Moment asked) {
-    for (auto& [node, faults] : injected_) {
-        const std::optional<Value>& status = members_.at(node).status;
-        if (!status) continue;
-        faults.process = {};
-        const std::chrono::milliseconds uptime((*status)[Field::uptime_ms].number());
-        if (asked - uptime > faults.told) faults = {};
+// Another program, such as the launcher, can inject faults, and start, resume or restart a node.
+void Faults::read_reports() {
+    for (const auto& [node, member] : members_)
+        if (member.status) injected_[node].process = {};
+    try {
+        const auto members = std::ranges::to<std::vector>(std::views::values(members_));
+        for (const auto& [node, report] :
+             ask_nodes(like_, members, {{"ask", "injected"}}, patience_))
+            if (report.error.empty())
+                injected_[node] = {.process = {},
+                                   .deaf_to = report.value["deaf_to"].number(),
+                                   .sync_delay = Duration(report.value["sync_us"].number())};
+    } catch (const Failure&) {  // A credential that may not trace can still control the processes.
     }
 }
 
@@ -148,7 +157,14 @@ void Faults::cut(std::string_view groups) {
                       fmt::format("a cut requires all node IDs to be below {}", kCutNodesEnd));
     std::map<std::uint64_t, std::string> group_of;  // those that are not named form one more
     for (const std::string& group : split(groups, '|'))
-        for (const std::uint64_t node : members_named(group)) group_of[node] = group;
+        for (const std::uint64_t node : members_named(group))
+            if (!group_of.emplace(node, group).second)
+                refuse("cut", groups, fmt::format("names n{} twice", node),
+                       "name each node once, as in 1|2,3");
+    if (group_of.size() == members_.size() &&
+        std::ranges::to<std::set>(std::views::values(group_of)).size() == 1)
+        refuse("cut", groups, "leaves all nodes in one group",
+               "name only the nodes to cut off from the others");
     for (const auto& [node, member] : members_) {
         Injected faults = injected_[node];
         for (const std::uint64_t peer : std::views::keys(members_))
@@ -172,16 +188,23 @@ void Faults::heal() {
             }
         }
     };
+    if (control_) {
+        for_each_member([&](std::uint64_t node) {
+            try {
+                control_("resume", node);
+            } catch (const Failure&) {  // it does not run
+                control_("start", node);
+            }
+            injected_[node].process = {};
+        });
+        survey_members();
+    }
     for_each_member([&](std::uint64_t node) {
-        try {
-            control_("resume", node);
-        } catch (const Failure&) {  // it does not run
-            control_("start", node);
-        }
-        injected_[node].process = {};
+        if (members_.at(node).refused)
+            injected_[node] = {};  // A node that is down has no faults.
+        else
+            tell(node, {});
     });
-    survey_members();
-    for_each_member([&](std::uint64_t node) { tell(node, {}); });
     if (!failures.empty()) throw Failure(Exit::refused, fmt::to_string(fmt::join(failures, "; ")));
 }
 
@@ -195,7 +218,6 @@ void Faults::tell(std::uint64_t node, const Injected& faults) {
     if (!error.empty())
         throw Failure(Exit::refused, fmt::format("cannot set the faults of n{}: {}", node, error));
     injected_[node] = faults;
-    injected_[node].told = steady_now();
 }
 
 }  // namespace raftbus::observe::page

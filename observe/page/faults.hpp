@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // faults: the commands that break a cluster on purpose, and heal it. Thread-safe.
 //
-// Owns: the record of the injected faults. Each command applies to the members that the cluster has
-// at that moment. Must not know: how its processes are started.
+// Owns: the record of the nodes that it has killed or paused. The nodes themselves report their cut
+// links and slow disks. Each command applies to the members that the cluster has at that moment.
+// Must not know: how its processes are started.
 #pragma once
 
 #include <functional>
@@ -26,30 +27,28 @@ public:
     // Does "kill", "start", "pause" or "resume" to a node, also twice. May throw Failure.
     using Control = std::function<void(const std::string& action, std::uint64_t node)>;
 
-    // Throws Failure if no node answers.
-    Faults(const blocking::Client& like, Control control);
+    // Without `control`, only links and disks can be broken and healed. Throws Failure if no node
+    // answers.
+    explicit Faults(const blocking::Client& like, Control control = {});
 
     static bool knows(std::string_view command);
     // One of kFaultCommands. Throws Failure.
     void cause(std::string_view line);
-    // Returns a sentence for each fault that this object has injected and that is still in force.
+    // Returns a sentence for each fault that is in force, including those of other programs.
     // Throws Failure if the nodes refuse the credential.
     std::vector<std::string> active();
 
 private:
-    // The faults of one node. A restarted node has forgotten them, and is told again.
+    // The faults of one node. They stay while the node does not answer, so that `start` can inject
+    // them again.
     struct Injected {
         std::string_view process;   // "killed" or "paused"; empty if the node should run.
         std::uint64_t deaf_to = 0;  // A bit for each peer whose messages the node drops.
         Duration sync_delay{};
-        Moment told{};  // When the node last accepted its faults.
-
-        bool any() const { return !process.empty() || deaf_to != 0 || sync_delay.count() > 0; }
     };
 
     void survey_members();
-    // Takes the time at which the last survey began.
-    void forget_ended_faults(Moment asked);
+    void read_reports();
     std::set<std::uint64_t> members_named(std::string_view list) const;
     void control(const std::string& action, std::uint64_t node);
     void cut(std::string_view groups);
@@ -60,6 +59,7 @@ private:
     std::mutex mutex_;
     const blocking::Client like_;
     const Control control_;
+    const Duration patience_;                              // How long a survey waits for a node.
     std::map<std::uint64_t, blocking::NodeView> members_;  // As of the last survey with an answer.
     std::map<std::uint64_t, Injected> injected_;           // Its keys are members.
     Moment surveyed_{};                                    // When the last survey ended.

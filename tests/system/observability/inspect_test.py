@@ -142,6 +142,7 @@ class WithKeys(unittest.TestCase):
     def test_faults_need_the_nodes_consent(self):
         call, _ = self.page("admin", "--write", "--control", "true")
         self.assertIn("without --allow-faults", call(op="fault", line="slow-disk 1")["message"])
+        self.assertEqual(call(op="faults")["faults"], [])
 
     def test_the_port_of_a_node_offers_no_calls(self):
         at = self.cluster.node(1).http

@@ -330,12 +330,16 @@ export async function faultsAfterAChangeOfMembers(launcher) {
   launch("restart", "4");
   await page.locator("#injected").waitFor({ state: "hidden" });
 
-  await fault("Slow its disk", "slow-disk 4", "4");
-  await fault("Cut off", "cut 1", "1");
-  await sees("#injected", "n1 is cut off from n2, n4. n2 is cut off from n1. n4 is cut off from n1. Each disk sync of n4");
+  launch("slow-disk", "4", "20ms");
+  launch("cut", "1");
+  const ofTheLauncher = "n1 is cut off from n2, n4. n2 is cut off from n1. n4 is cut off from n1. Each disk sync of n4 takes 20 ms longer.";
+  await sees("#injected", ofTheLauncher);
+  await page.reload();
+  await sees("#injected", ofTheLauncher);
   await sees("#findings", /n1 is cut off from the leader, n[24]/);
 
   await fault("Cut off", "cut 2", "2");
+  await sees("#injected", "n4 is cut off from n1, n2.");
   await follow("Raft");
   await until("the ring shows no link", async () => await page.locator("#chords line.down").count() === 3);
   await sees("#findings", "n4 is cut off from all other nodes");
