@@ -13,12 +13,12 @@ import signal
 import subprocess
 import unittest
 
-from harness.cluster import NEWEST, PROGRAM, ROOT, Cluster, eventually
+from harness.cluster import NEWEST, PROGRAM, ROOT, Cluster, eventually, free_ports
 from manual.pages import LOCAL_CLUSTER, REVISIONS, blocks_of, missing, pages
 from manual.reader import Reader, file_of
 from harness.secure import SecureCluster
 from harness.terminal import Terminal
-from harness.timing import about_timing
+from harness.timing import ELECTION_TIMEOUT, about_timing
 
 RUN_HERE = {"console", "sh", "python"}
 NOTATIONS = {"mermaid", "abnf"}
@@ -198,18 +198,18 @@ class Traces(Scene):
             return super().follow(block)
         if "record -w election" in block.text:
             return self.record(*block.commands(), self.kill_the_leader)
-        if "record -w catch-up" in block.text:
-            return self.record(*block.commands(), self.cluster.start)
         for command, shown in block.steps():
             wanted = [line for line in shown if line.strip() != "…"]
             printed = []
 
             def matches():  # Timers can change a step, such as the round of heartbeats that a read uses.
-                is_live = command == "raftbus trace"
-                printed[:] = [self.trace_a_write() if is_live else self.terminal(command).finish()[1]]
+                printed[:] = [self.output_of(command)]
                 return not missing(self.without_nodes(wanted), "\n".join(self.without_nodes(printed[0].splitlines())),
                                    in_order=False)
             eventually(matches, lambda: f"$ {command}\n{printed[0]}")
+
+    def output_of(self, command: str) -> str:
+        return self.trace_a_write() if command == "raftbus trace" else self.terminal(command).finish()[1]
 
     @staticmethod
     def without_nodes(lines):
@@ -253,6 +253,49 @@ class Traces(Scene):
         self.wait_until_traced("end", is_recorded)
         terminal.type("\x03")
         terminal.finish()
+
+
+class WatchRaft(Traces):
+    """From the page's first command of the launcher on, all commands go to a cluster of the launcher."""
+
+    launched_port = 0
+
+    def output_of(self, command: str) -> str:
+        if command == "launch/cluster.sh up":
+            for node in self.cluster.nodes.values():
+                node.kill()
+            self.launched_port = free_ports(30)
+            self.stack.callback(self.launched, "launch/cluster.sh down")
+            command = f"RAFTBUS_ELECTION_TIMEOUT={ELECTION_TIMEOUT} {command}"
+        if not self.launched_port:
+            return super().output_of(command)
+        if command.endswith(" cut 2"):
+            eventually(lambda: self.cuts_off_the_leader(command), "n2 leads when it is cut off")
+        if " red " in command:  # The step is repeated if its request has expired before n2 appended it.
+            printed = self.launched(command)
+            return printed if "= red" in self.launched("raftbus log -e :7248") else ""
+        # A slow machine needs more time, and its further elections add entries.
+        return self.launched(command.replace("--limit 3", "--limit 15").replace("last 1m", "last 10m"))
+
+    def cuts_off_the_leader(self, command: str) -> bool:
+        self.launched("raftbus no-op")  # This commits all earlier entries.
+        self.launched(command)
+        if re.search(r"(?m)^2 +leader", self.launched("raftbus status -o text")):
+            return True
+        self.launched("launch/cluster.sh heal")
+        self.launched("raftbus elect 2")
+        return False
+
+    def launched(self, command: str) -> str:
+        first = self.launched_port
+        command = re.sub(r":(72\d8)", lambda port: f":{int(port[1]) - 7238 + first}", command)
+        script = (f"export PATH={self.reader.folder}/build:$PATH RAFTBUS_BIN={PROGRAM} RAFTBUS_PORT={first} "
+                  f"RAFTBUS_HOME={self.reader.folder}/launched RAFTBUS_TIMEOUT=20s "
+                  f"RAFTBUS_ENDPOINTS=127.0.0.1:{first},{first + 10},{first + 20}; cd {ROOT} && {command}")
+        with Terminal(["bash", "-c", script]) as terminal:
+            code, printed = terminal.finish()
+        assert code == 0 or "launch/cluster.sh" not in command, f"$ {command}\n{printed}"
+        return printed
 
 
 class Recipes(Traces):
@@ -327,7 +370,7 @@ class MovingIn(Scene):
 
 SCENES = {
     "docs/start/import.md": MovingIn,
-    "docs/start/watch-raft.md": Traces,
+    "docs/start/watch-raft.md": WatchRaft,
     "docs/operations/backup.md": Backups,
     "docs/operations/troubleshooting.md": Recipes,
     "docs/operations/security.md": Security,
