@@ -110,14 +110,38 @@ struct SourceNode {
     blocking::Client patient;  // It waits for the flush that precedes the first piece.
 };
 
-void each_live_key(const Value& piece, const std::function<void(const ViewedKey&)>& use) {
-    const auto use_if_live = [&](const ViewedKey& key) {
-        if (key.left_ms != 0U) use(key);
-    };
-    if (!each_view_record(piece[Field::records].text(), /*keys_only=*/false, use_if_live,
-                          [](const ViewedLease&) {}))
+void each_key_of(const Value& piece, bool keys_only, const UseViewedKey& use) {
+    if (!each_view_record(piece[Field::records].text(), keys_only, use, [](const ViewedLease&) {}))
         throw Failure(Exit::refused, "the node has sent keys that cannot be read",
                       "use the raftbus command of the node's release");
+}
+
+// Calls `begin` once, and then `use` for each key. Returns nullopt if the node serves no views.
+std::optional<std::uint64_t> read_view(SourceNode& source, std::string_view prefix, bool keys_only,
+                                       const std::function<void(const node::BackupHead&)>& begin,
+                                       const UseViewedKey& use) {
+    if (source.status[Field::cluster_version].number() < kKnowsViews) return std::nullopt;
+    Value piece = source.patient.ask(
+        client::Backup{
+            .local = source.local, .view_prefix = prefix, .with_ttl = true, .keys_only = keys_only},
+        blocking::Effect::writes);
+    const node::BackupHead head = node::head_of(piece, source.status, source.local);
+    begin(head);
+    client::Backup request{
+        .local = source.local, .view = piece[Field::view].number(), .keys_only = keys_only};
+    try {
+        while (piece[Field::more].is_true()) {
+            each_key_of(piece, keys_only, use);
+            request.offset = piece[Field::next].number();
+            piece = source.next_piece(request, "export");
+        }
+    } catch (...) {
+        source.close_view(request.view);
+        throw;
+    }
+    source.close_view(request.view);
+    each_key_of(piece, keys_only, use);
+    return head.revision;
 }
 
 }  // namespace
@@ -152,28 +176,20 @@ void fetch_backup(Session& session, const std::function<void(const node::BackupH
 }
 
 std::optional<std::uint64_t> fetch_keys(Session& session, std::string_view prefix,
-                                        const std::function<void(const ViewedKey&)>& use) {
+                                        const UseViewedKey& use) {
     SourceNode source(session);
-    if (source.status[Field::cluster_version].number() < kKnowsViews) return std::nullopt;
-    Value piece = source.patient.ask(
-        client::Backup{.local = source.local, .view_prefix = prefix, .with_ttl = true},
-        blocking::Effect::writes);
-    const node::BackupHead head = node::head_of(piece, source.status, source.local);
-    if (head.local) warn_of_local(session.output, head, source.status);
-    client::Backup request{.local = source.local, .view = piece[Field::view].number()};
-    try {
-        while (piece[Field::more].is_true()) {
-            each_live_key(piece, use);
-            request.offset = piece[Field::next].number();
-            piece = source.next_piece(request, "export");
-        }
-    } catch (...) {
-        source.close_view(request.view);
-        throw;
-    }
-    source.close_view(request.view);
-    each_live_key(piece, use);
-    return head.revision;
+    const auto begin = [&](const node::BackupHead& head) {
+        if (head.local) warn_of_local(session.output, head, source.status);
+    };
+    return read_view(source, prefix, /*keys_only=*/false, begin, [&](const ViewedKey& key) {
+        if (key.left_ms != 0U) use(key);
+    });
+}
+
+std::optional<std::uint64_t> fetch_key_names(blocking::Client& cluster, std::string_view prefix,
+                                             const UseViewedKey& use) {
+    SourceNode source(cluster, cluster.preferred());
+    return read_view(source, prefix, /*keys_only=*/true, [](const node::BackupHead&) {}, use);
 }
 
 }  // namespace raftbus::cli

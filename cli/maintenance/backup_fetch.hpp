@@ -18,9 +18,15 @@ extern const OptionSpec kBackupConsistency;
 void fetch_backup(Session& session, const std::function<void(const node::BackupHead&)>& begin,
                   const std::function<void(std::string_view)>& add);
 
+using UseViewedKey = std::function<void(const ViewedKey&)>;
+
 // Calls `use` for each key with the prefix, in order, and returns their revision. The keys are as
 // current as those of a backup. Returns nullopt before any key if the cluster's version is too old.
 std::optional<std::uint64_t> fetch_keys(Session& session, std::string_view prefix,
-                                        const std::function<void(const ViewedKey&)>& use);
+                                        const UseViewedKey& use);
+// Likewise, but without values, and with the keys that are due to expire. It asks the node that has
+// answered last, so the revision may be an old one.
+std::optional<std::uint64_t> fetch_key_names(blocking::Client& cluster, std::string_view prefix,
+                                             const UseViewedKey& use);
 
 }  // namespace raftbus::cli

@@ -106,6 +106,7 @@ private:
 
     void settle_batch() {
         throw_if_interrupted("interrupted: nothing was written");
+        lifetimes_.survey_if_due(move_.prefix);
         Lifetimes existing = read_batch();
         if (move_.old_keys == OldKeys::overwritten) lifetimes_.read(existing);
         for (auto& [key, record, old_bytes, old_digest] : batch_) {
@@ -142,7 +143,8 @@ private:
                 if (item[2].number() == 0) continue;
                 pending.old_bytes = item[1].text().size();
                 pending.old_digest = digest_of(item[1].text());
-                existing.try_emplace(pending.key);
+                existing.try_emplace(existing.end(), pending.key,
+                                     Lifetime{.revision = item[2].number()});
             }
         }
         return existing;

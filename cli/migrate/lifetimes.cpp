@@ -2,6 +2,7 @@
 #include "cli/migrate/lifetimes.hpp"
 
 #include "base/check.hpp"
+#include "cli/maintenance/backup_fetch.hpp"
 #include "clients/cpp/blocking/cluster_facts.hpp"
 #include "messages/protocol/field.hpp"
 
@@ -18,6 +19,33 @@ std::chrono::milliseconds time_left(const Lifetime& lifetime) {
 
 }  // namespace
 
+void LifetimeReader::survey_if_due(std::string_view prefix) try {
+    // A view makes the node flush its state, which a small move does not justify.
+    constexpr std::uint64_t kGetsMin = 1'000, kViewedKeysPerGet = 32;
+    if (survey_.gets < kGetsMin) return;
+    if (!survey_.due_at) {
+        survey_.due_at = UINT64_MAX;
+        // A user who may not inspect the cluster is told of no keys, and gets no view.
+        if (const std::uint64_t keys = cluster_.ask(client::Status{})[Field::keys].number())
+            survey_.due_at = keys / kViewedKeysPerGet;
+    }
+    if (survey_.gets < survey_.due_at) return;
+    survey_.due_at = UINT64_MAX;
+    const auto note = [this](const ViewedKey& key) {
+        if (key.left_ms || key.lease != 0)
+            survey_.timed.insert(std::hash<std::string_view>()(key.key));
+    };
+    survey_.revision = fetch_key_names(cluster_, prefix, note).value_or(0);
+} catch (const Failure& failure) {
+    if (failure.exit == Exit::interrupted) throw;
+}
+
+// A key that was written before the survey and still existed after it was part of the view.
+bool LifetimeReader::is_known_permanent(std::string_view key, std::uint64_t revision) const {
+    return revision != 0 && revision <= survey_.revision &&
+           !survey_.timed.contains(std::hash<std::string_view>()(key));
+}
+
 void LifetimeReader::read(Lifetimes& keys) {
     constexpr std::uint64_t kReadsInFlight = 256;
     if (keys.empty()) return;
@@ -29,8 +57,10 @@ void LifetimeReader::read(Lifetimes& keys) {
         reads = std::make_unique<blocking::BulkWriter>(cluster_, kReadsInFlight);
     }
     for (auto& [key, lifetime] : keys) {
+        if (is_known_permanent(key, lifetime.revision)) continue;
         lifetime = {.revision = 1};
         if (key.size() > key_bytes_max_) continue;
+        ++survey_.gets;
         reads->read(client::Get{.key = key, .with_ttl = true}, [&lifetime](const Value& reply) {
             lifetime = {reply[Field::revision].number(), reply[Field::ttl_ms].number(),
                         reply[Field::lease].number() != 0};

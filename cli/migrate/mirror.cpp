@@ -67,6 +67,8 @@ Mirror::Mirror(const MirrorEnds& ends)
 void Mirror::begin(const MirrorStart& start, const Approved& /*approval*/) {
     const SourceState& source = start.source;
     source_epoch_ = source.epoch;
+    source_lifetimes_.forget_survey();
+    target_lifetimes_.forget_survey();
     keep_above(source.revision);
     const bool was_empty = !ends_.keep_revisions && floor_.compact_past_of(source.revision);
     source_stop_ = ChangeRoute::stop_of(source.cluster, source.incarnation);
@@ -276,6 +278,8 @@ std::size_t Mirror::batch_size() const {
 // Compares as far as both pages reach, and writes what differs. Every expiring key is written, and
 // so is a permanent key whose copy expires.
 void Mirror::copy_page() {
+    source_lifetimes_.survey_if_due(ends_.prefix);
+    target_lifetimes_.survey_if_due(ends_.prefix);
     KeyPage wanted = page_of(ends_.source, keys_, *place_.copy_from);
     const KeyPage present = page_of(ends_.target, keys_, *place_.copy_from, wanted.rest);
     MirrorPlace after = place_;
@@ -285,10 +289,11 @@ void Mirror::copy_page() {
     std::erase_if(wanted.pairs, [&](const auto& pair) { return !ends_.mirrors(pair.first); });
     Lifetimes lifetimes, of_equal_copies;
     for (const auto& [key, item] : wanted.pairs) {
-        lifetimes.try_emplace(lifetimes.end(), key);
+        lifetimes.try_emplace(lifetimes.end(), key, Lifetime{.revision = item.revision});
         const auto there = present.pairs.find(key);
         if (there != present.pairs.end() && there->second.value == item.value)
-            of_equal_copies.try_emplace(of_equal_copies.end(), key);
+            of_equal_copies.try_emplace(of_equal_copies.end(), key,
+                                        Lifetime{.revision = there->second.revision});
     }
     source_lifetimes_.read(lifetimes);
     target_lifetimes_.read(of_equal_copies);
@@ -310,10 +315,12 @@ void Mirror::copy_page() {
 
 // While no mirror ran, copies of leased keys may have expired, and release 2.0.0 wrote no TTLs.
 void Mirror::refresh_page() {
+    source_lifetimes_.survey_if_due(ends_.prefix);
     const KeyPage page = page_of(ends_.source, keys_, refresh_from_.value(), place_.copy_from);
     Lifetimes keys;
-    for (const std::string& key : std::views::keys(page.pairs))
-        if (ends_.mirrors(key)) keys.try_emplace(keys.end(), key);
+    for (const auto& [key, item] : page.pairs)
+        if (ends_.mirrors(key))
+            keys.try_emplace(keys.end(), key, Lifetime{.revision = item.revision});
     refresh(std::move(keys));
     refresh_from_ = page.rest;
 }

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: MPL-2.0
 """Mirrors, imports and scans at their edges: revisions, lost sources, loops and limits."""
 
+import re
 import shutil
 import subprocess
 import unittest
+import urllib.request
 
 from harness.cluster import Cluster, eventually
-from harness.commands import WithClusters
+from harness.commands import HOUR_MS, WithClusters
 
 LONG_KEY = b"\xff" * 200
 
@@ -150,6 +152,48 @@ class Moves(WithClusters):
         lines.write_text("".join(f'{{"key": "k{n}", "value": "{"v" * (n // 2)}"}}\n' for n in range(300)))
         self.assertIn("line 203", self.cli(cluster, "import", lines, exits=2).stderr)
         self.assertEqual(self.contents(cluster), {})
+
+
+class ManyKeys(WithClusters):
+    """After about a thousand keys, a move learns from a view which keys expire. The keys under z/ come after those."""
+
+    KEYS = 5_000
+    once = Moves.once
+
+    def setUp(self) -> None:
+        super().setUp()
+        keys = [*(f"k/{number:04}" for number in range(self.KEYS)), "z/leased", "z/permanent", "z/timed"]
+        self.file.write_text("".join(f'{{"key": "{key}", "value": "v"}}\n' for key in keys))
+        self.store = self.filled()
+        lease = self.done(self.store, "LEASE", ttl_ms=HOUR_MS)["lease"]
+        self.done(self.store, "SET", key="z/leased", value="v", lease=lease)
+        self.done(self.store, "SET", key="z/timed", value="v", ttl_ms=HOUR_MS)
+
+    def filled(self) -> Cluster:
+        cluster = Cluster(1)
+        cluster.node(1).options = ["--http", cluster.node(1).http]
+        self.enterContext(cluster).wait_until_ready()
+        cluster.wait_for_version()
+        self.cli(cluster, "import", self.file)
+        return cluster
+
+    def gets(self, cluster: Cluster) -> int:
+        def counts() -> list[str]:
+            with urllib.request.urlopen(f"http://{cluster.node(1).http}/metrics", timeout=60) as page:
+                return re.findall(r'request_duration_seconds_count\{op="GET".* (\d+)', page.read().decode())
+        return sum(map(int, eventually(counts, "the node reports its GETs")))
+
+    def test_an_import_finds_the_expiring_keys_without_a_get_for_each_key(self) -> None:
+        refusal = self.cli(self.store, "import", self.file, "--dry-run", exits=2).stderr
+        self.assertRegex(refusal, r'\b2  with a TTL or lease on either side: "z/leased", "z/timed"')
+        self.assertLess(self.gets(self.store), self.KEYS)
+
+    def test_a_mirror_corrects_the_lifetimes_of_equal_keys_without_a_get_for_each_key(self) -> None:
+        target = self.filled()
+        self.done(target, "SET", key="z/permanent", value="v", ttl_ms=HOUR_MS)
+        self.once(self.store, target, "--replace")
+        self.assertEqual(set(self.ttls(target)), {"z/leased", "z/timed"})
+        self.assertLess(max(self.gets(self.store), self.gets(target)), self.KEYS)
 
 
 if __name__ == "__main__":
