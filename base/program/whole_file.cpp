@@ -5,10 +5,12 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <utility>
 
 #include "base/check.hpp"
 #include "base/program/failure.hpp"
@@ -19,6 +21,8 @@ namespace raftbus::inline program {
 namespace {
 
 constexpr std::string_view kPartPattern = ".XXXXXX.part", kPartSuffix = ".part";
+// The page cache keeps the last one or two steps of this size, which may not be on the disk yet.
+constexpr std::uint64_t kReleaseBytes = 4 << 20;
 
 // A writer locks its part. Where locks do not reach other hosts, the writer of a removed part fails
 // in finish(), and publishes nothing.
@@ -72,7 +76,12 @@ void WholeFile::add(std::string_view bytes) {
     if (const int error = part_.empty() ? write_to_stream(file_.get(), bytes)
                                         : posix::write_steadily(file_.get(), size_, bytes))
         throw Failure(Exit::refused, "cannot write " + path_ + ": " + posix::error_text(error));
-    size_ += bytes.size();
+    const std::uint64_t before = std::exchange(size_, size_ + bytes.size());
+    // Written pages would otherwise fill the page cache, and evict those of a node on this host.
+    if (const std::uint64_t steps = size_ / kReleaseBytes;
+        !part_.empty() && steps > std::max<std::uint64_t>(before / kReleaseBytes, 1))
+        ::posix_fadvise(file_.get(), 0, static_cast<off_t>((steps - 1) * kReleaseBytes),
+                        POSIX_FADV_DONTNEED);
 }
 
 void WholeFile::finish() {
