@@ -15,7 +15,10 @@ client::Set KeyWrite::as_set() const {
 }
 
 NativeRequest txn_of(const KeyWrites& steps, const std::optional<client::TxnCondition>& condition) {
-    NativeRequest request;
+    constexpr std::size_t kStepFieldsBytes = 64;
+    std::size_t bytes = 0;
+    for (const KeyWrite& step : steps) bytes += kStepFieldsBytes + step.bytes();
+    NativeRequest request(bytes);
     client::TxnWriter txn(request.fields());
     if (condition) txn.conditions().add(*condition);
     ListWriter then = txn.then();

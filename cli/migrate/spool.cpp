@@ -24,10 +24,12 @@ Spool::Spool(std::string directory) : directory_(std::move(directory)) {
     if (descriptor >= 0) file_.reset(::fdopen(descriptor, "w+b"));
     if (!file_) fail("write");
     ::unlink(name.c_str());
+    std::setvbuf(file_.get(), buffer_.data(), _IOFBF, buffer_.size());
 }
 
 void Spool::add(std::string_view bytes) {
-    if (std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size()) fail("write");
+    if (::fwrite_unlocked(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size())
+        fail("write");
 }
 
 void Spool::rewind() {
@@ -35,7 +37,7 @@ void Spool::rewind() {
 }
 
 std::size_t Spool::read(std::span<char> into) {
-    const std::size_t size = std::fread(into.data(), 1, into.size(), file_.get());
+    const std::size_t size = ::fread_unlocked(into.data(), 1, into.size(), file_.get());
     if (size < into.size() && std::ferror(file_.get()) != 0) fail("read");
     return size;
 }

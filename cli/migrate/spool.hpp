@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/program/options.hpp"
 
@@ -37,7 +38,10 @@ private:
     };
     [[noreturn]] void fail(std::string_view action) const;
 
+    static constexpr std::size_t kBufferBytes = 128 << 10;
+
     const std::string directory_;
+    std::vector<char> buffer_ = std::vector<char>(kBufferBytes);  // It outlives `file_`.
     std::unique_ptr<std::FILE, Close> file_;
 };
 

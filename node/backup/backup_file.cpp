@@ -17,7 +17,6 @@ namespace {
 constexpr std::string_view kMagic = "RBBACKUP";
 constexpr std::string_view kEndMagic = "RBBKEND.";
 constexpr std::size_t kHeadBytesMax = 64 << 10;
-constexpr std::size_t kPieceBytes = 1 << 20;
 
 std::string le32(std::uint32_t number) {
     std::string bytes;
@@ -88,14 +87,14 @@ public:
     Status state(std::uint64_t size, const std::function<Status(std::string_view)>& take) {
         std::uint32_t crc = 0;
         for (std::uint64_t left = size; left > 0;) {
-            const std::size_t count = std::min<std::uint64_t>(left, kPieceBytes);
-            const std::string bytes = file_.take(count);
-            left -= bytes.size();
-            if (bytes.size() < count)
+            const std::string_view bytes = file_.peek().substr(0, left);
+            if (bytes.empty())
                 return wrong(
                     fmt::format("it is cut short: {} bytes of the state are missing", left));
             crc = crc32c(bytes, crc);
             if (const Status taken = take(bytes); !taken) return taken.error();
+            left -= bytes.size();
+            file_.skip(bytes.size());
         }
         return end(crc);
     }

@@ -67,7 +67,8 @@ std::string PackedValues::table_of(std::size_t attachment) const {
 
 std::string PackedValues::attachment(std::size_t number, const ValueFiles& files) const {
     std::string bytes = table_of(number);
-    bytes.resize(sizes_.at(number));
+    // The values fill the rest without a gap, so it is not zeroed.
+    bytes.resize_and_overwrite(sizes_.at(number), [](char*, std::size_t size) { return size; });
     std::vector<ValueRead> reads;
     for (std::size_t i = begin_of(number); i < ends_[number]; ++i) {
         const Value& value = values_[i];

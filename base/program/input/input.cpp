@@ -94,9 +94,12 @@ std::string Input::take(std::size_t count) {
 void Input::fill(std::size_t count) {
     buffer_.erase(0, std::exchange(consumed_, 0));
     while (source_ && buffer_.size() < 2 * count) {
-        const std::string piece = source_();
+        std::string piece = source_();
         if (piece.empty()) source_ = nullptr;
-        buffer_ += piece;
+        if (buffer_.empty())
+            buffer_ = std::move(piece);
+        else
+            buffer_ += piece;
     }
 }
 
