@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterable
 Row = list[str]
 
 NOISE = 4 / 3  # Rounds often differ by this factor, so a smaller ratio is not significant.
-LARGE_STORES = ("0.63 GB", "2.1 GB", "6.3 GB", "etcd, 2.1 GB")
 # The steps of large_store.py, by their names in the manual.
 TASKS = {"fill": "Fill the store", "list": "List all keys", "stream": "Send a snapshot to a client",
          "snapshot": "`etcdctl snapshot save`", "hash": "`etcdctl endpoint hashkv`",
@@ -80,12 +79,12 @@ def workloads(output: str) -> str:
         markdown([head, rule, *filter(is_behind, rows)])])
 
 
-def large_store(*outputs: str) -> str:
-    """Takes one output for each of LARGE_STORES. Shows the times of the tasks, and then what clients have noticed."""
+def large_store(stores: tuple[str, ...], *outputs: str) -> str:
+    """Takes the title and the output of each store. Shows the times of the tasks, and then what clients noticed."""
     runs = [{record["Step"]: record for record in records_of(output)} for output in outputs]
 
     def table(title: str, rows: list[Row]) -> str:
-        return markdown([[title, *LARGE_STORES], ["---", *("---:" for _ in LARGE_STORES)], *rows])
+        return markdown([[title, *stores], ["---", *("---:" for _ in stores)], *rows])
 
     def task_row(step: str, cell: str) -> Row:
         return [TASKS[step], *(cell.format_map(run[step]) if step in run else "–" for run in runs)]

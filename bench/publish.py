@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: MPL-2.0
 """Runs the benchmarks of the manual, and writes their figures into performance.md and the README.
 
-The run needs root, an idle machine, etcd 3.5 and gnuplot in PATH, 50 GB of disk in TMPDIR, and two hours. An
+The run needs root, an idle machine, etcd 3.5 and gnuplot in PATH, 50 GB of disk in TMPDIR, and three hours. An
 interrupted run continues with the first command that has no result. All results in the directory must come from the
 same program.
 """
 
 import argparse
 import dataclasses
+import functools
 import hashlib
 import os
 import pathlib
@@ -37,7 +38,11 @@ class Benchmark:
 BENCHMARKS = (
     Benchmark("large", ("bench/large_store.py --keys 210000", "bench/large_store.py --keys 700000",
                         "bench/large_store.py --keys 2100000", "bench/large_store.py --keys 700000 --etcd"),
-              tables.large_store),
+              functools.partial(tables.large_store, ("0.63 GB", "2.1 GB", "6.3 GB", "etcd, 2.1 GB"))),
+    Benchmark("small-values", ("bench/large_store.py --keys 200000 --value-bytes 100",
+                               "bench/large_store.py --keys 2000000 --value-bytes 100",
+                               "bench/large_store.py --keys 2000000 --value-bytes 100 --etcd"),
+              functools.partial(tables.large_store, ("200,000 keys", "2 million keys", "etcd, 2 million keys"))),
     Benchmark("native", ("bench/native.py --seconds 10",), plot="throughput.svg"),
     Benchmark("control-plane", ("bench/control_plane.py --seconds 10",)),
     Benchmark("light-load", ("bench/light_load.py --rounds 7",)),
