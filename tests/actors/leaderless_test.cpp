@@ -88,6 +88,16 @@ TEST_F(NobodyLeads, SaysWhatEachVoterAnswered) {
                               Not(HasSubstr("fewer than a majority"))));
 }
 
+TEST_F(NobodyLeads, ANodeThatLostItsDataSaysSoInItsRefusals) {
+    LogStatus lost = status();
+    lost.forgetful = true;
+    give(PreVote{Term(8), {}}, election(2));
+    give(RequestVote{Term(7), {}}, election(3));
+    pass(100ms, lost);
+    EXPECT_EQ(context_.take<PreVoteReply>().at(0).why, VoteRefusal::rebuilding);
+    EXPECT_EQ(context_.take<RequestVoteReply>().at(0).why, VoteRefusal::rebuilding);
+}
+
 TEST_F(NobodyLeads, SaysWhyItDoesNotCampaign) {
     LogStatus silent = status();
     silent.storage_answers = false;

@@ -12,7 +12,7 @@ from unittest import mock
 from harness.cluster import PATIENCE, PROGRAM, ROOT, free_ports
 from harness.terminal import Terminal
 
-COMMANDS = "up down status kill stop start restart pause resume add remove logs page wipe".split()
+COMMANDS = "up down status kill stop start restart pause resume cut slow-disk heal add remove logs page wipe".split()
 LAUNCHER = str(ROOT / "launch/cluster.sh")
 
 
