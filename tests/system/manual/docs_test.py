@@ -274,8 +274,8 @@ class WatchRaft(Traces):
         if " red " in command:  # The step is repeated if its request has expired before n2 appended it.
             printed = self.launched(command)
             return printed if "= red" in self.launched("raftbus log -e :7248") else ""
-        # A slow machine needs more time, and its further elections add entries.
-        return self.launched(command.replace("--limit 3", "--limit 15").replace("last 1m", "last 10m"))
+        # On a slow machine, further elections add entries.
+        return self.launched(command.replace("--limit 3", "--limit 15"))
 
     def cuts_off_the_leader(self, command: str) -> bool:
         self.launched("raftbus no-op")  # This commits all earlier entries.
