@@ -437,7 +437,7 @@ fi
 if [[ ${1:-} == large || ${1:-} == bench ]]; then
     cd "$top"
     if [[ -z ${RAFTBUS_BIN:-} ]]; then
-        cmake --preset release
+        cmake --preset release -DCMAKE_COMPILE_WARNING_AS_ERROR=ON # Some warnings need this optimization.
         cmake --build --preset release --target raftbus
     fi
     export TMPDIR=${TMPDIR:-/var/tmp}
