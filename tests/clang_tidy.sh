@@ -12,7 +12,7 @@ usage: tests/clang_tidy.sh [REVISION | --all]
 Checks the sources that have changed since REVISION, also those that git does not track yet. The
 default is the commit named in tests/lint/clang_tidy_base.txt. A source that has passed on this
 machine is not checked again until it changes; ~/.cache/raftbus/clang-tidy lists those sources.
---all checks every source.
+--all checks every source. The base may move only to a commit that has passed with --all.
 The exit code is 1 if anything is found, and 2 if the revision is missing.
 END
 }

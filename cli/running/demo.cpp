@@ -50,7 +50,7 @@ void write_now_and_then(const std::stop_token& stop, const std::vector<std::stri
         try {
             client.call(client::Set{.key = "demo/count", .value = std::to_string(count)},
                         blocking::Effect::writes_once);
-        } catch (const Failure&) {  // the user has broken the cluster
+        } catch (const Failure&) {  // Ignored: the user has broken the cluster.
         }
         std::this_thread::sleep_for(500ms);
     }
@@ -61,7 +61,7 @@ void open_in_browser(const Session& session, const std::string& link) try {
     if (session.runner.terminal().in && !session.options.on("no-browser") &&
         (environment("DISPLAY") || environment("WAYLAND_DISPLAY")))
         output_of({"sh", "-c", R"(xdg-open "$0" >/dev/null 2>&1 &)", link});
-} catch (const Failure&) {  // the link is printed, too
+} catch (const Failure&) {  // Ignored: the link is also printed.
 }
 
 // Returns nullopt for `quit` and `exit`.

@@ -19,8 +19,8 @@ Sampler::Sampler(std::function<NodeLook()> measure)
               try {
                   trends_.add(wall_now(),
                               {.at = steady_now().time_since_epoch(), .nodes = {measure()}});
-              } catch (const std::exception&) {  // For example, no file can be opened: the charts
-                                                 // get a gap.
+              } catch (const std::exception&) {
+                  // Ignored: the charts get a gap, for example if no file can be opened.
               }
           }
       }) {}

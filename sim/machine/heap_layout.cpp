@@ -49,6 +49,7 @@ HeapLayout::HeapLayout(Shape shape, std::uint64_t seed, unsigned char fill) {
         const std::size_t first = blocks_.size();
         for (std::size_t i = 0; i < of_each_size; ++i) blocks_.push_back(filled_block(bytes, fill));
         const std::span<void*> blocks = std::span(blocks_).subspan(first);
+        // NOLINTNEXTLINE(*-pointer-iteration-order): the layout is chosen by address.
         std::sort(blocks.begin(), blocks.end(), std::less<>());
         choose_blocks(blocks, bytes, shape.blocks, places_);
         for (std::size_t left = places_.size(); left > 0; --left) {

@@ -36,7 +36,7 @@ using posix::no_room;
 using posix::to_iovec;
 using posix::write_all;
 
-constexpr std::string_view kLockName = "lock";
+constexpr const char* kLockName = "lock";
 constexpr std::string_view kUnfinishedPrefix = "unfinished-";  // removed by the next start
 constexpr const char* kSpareName = "unfinished-spare";
 // Enough for what one flush lets the log drop: what it writes under load until the next one.
@@ -433,7 +433,7 @@ Result<std::unique_ptr<Disk>> open_posix_disk(const std::string& directory,
     if (const int error = make_directory(path)) return unusable(directory, error);
     Fd root(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!root) return unusable(directory, errno);
-    Fd lock(::openat(root.get(), kLockName.data(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));
+    Fd lock(::openat(root.get(), kLockName, O_RDWR | O_CREAT | O_CLOEXEC, 0640));
     if (!lock) return unusable(directory, errno);
     if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
         if (errno != EWOULDBLOCK) return unusable(directory, errno);

@@ -71,7 +71,7 @@ void JsonTokens::skip_spaces() {
 }
 
 std::string_view JsonTokens::take_prefix(std::size_t count) {
-    const std::string_view prefix(rest_.data(), count);
+    const std::string_view prefix = rest_.substr(0, count);
     rest_.remove_prefix(count);
     return prefix;
 }

@@ -121,7 +121,7 @@ raftbus_code report(raftbus_error* error, const Failure& failure) noexcept {
     if (error == nullptr) return code;
     try {
         report(error, failure.code, unknown, failure.text());
-    } catch (const std::exception&) {  // the plain message has to do
+    } catch (const std::exception&) {  // Ignored: the error keeps the plain message.
     }
     error->revision = failure.reply[Field::revision].number();
     return code;

@@ -22,7 +22,7 @@ void change_field(raftbus_value* map, const char* field, bool valid,
                 if (name == field) return change(value);
             return change(fields->emplace_back(field, Value()).second);
         }
-    } catch (const std::exception&) {  // it is spoilt below
+    } catch (const std::exception&) {  // Ignored: the next line marks the map as invalid.
     }
     whole = {};
 }
