@@ -129,7 +129,8 @@ void Faults::read_reports() {
                 injected_[node] = {.process = {},
                                    .deaf_to = report.value["deaf_to"].number(),
                                    .sync_delay = Duration(report.value["sync_us"].number())};
-    } catch (const Failure&) {  // A credential that may not trace can still control the processes.
+    } catch (const Failure&) {
+        // Ignored: a credential that may not trace can still control the processes.
     }
 }
 
