@@ -173,7 +173,7 @@ std::vector<OptionSpec> restore_options() {
          .help = "only raise the revisions, after all data directories were restored from copies"},
         {.name = "window",
          .value = "N",
-         .help = "number of writes in flight (default 256, at most 1024)"},
+         .help = "number of writes in flight (default and at most 1024)"},
         kTmpOption};
 }
 

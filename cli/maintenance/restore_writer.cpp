@@ -21,6 +21,9 @@ namespace {
 
 // A lease must not expire before all its keys are written. It first gets this much more time.
 constexpr std::uint64_t kLeaseHoldMs = 24 * 3'600'000;
+// The more keys are in flight, the more of them share a sync. Their requests also have a size
+// limit.
+constexpr std::uint64_t kWindowMax = 1'024, kBytesInFlightMax = 16 << 20;
 
 class RestoreWriter {
 public:
@@ -30,8 +33,8 @@ public:
           view_(view),
           plan_(plan),
           parts_(parts),
-          window_(
-              std::clamp<std::uint64_t>(session.options.number("window").value_or(256), 1, 1'024)),
+          window_(std::clamp<std::uint64_t>(session.options.number("window").value_or(kWindowMax),
+                                            1, kWindowMax)),
           bulk_(*session.client, window_) {}
 
     // Quotas and settings come last: the source may have lowered them below what it held.
@@ -140,10 +143,15 @@ private:
     }
 
     void send_keys(NativeRequest request, std::uint64_t keys, std::uint64_t timed) {
-        bulk_.wait_until([&] { return keys_in_flight_ + keys <= window_; });
+        bulk_.wait_until([&] {
+            return keys_in_flight_ + keys <= window_ && bytes_in_flight_ < kBytesInFlightMax;
+        });
+        const std::uint64_t bytes = request.bytes().size();
         keys_in_flight_ += keys;
-        bulk_.write(std::move(request), [this, keys, timed](const Value& reply) {
+        bytes_in_flight_ += bytes;
+        bulk_.write(std::move(request), [this, keys, bytes, timed](const Value& reply) {
             keys_in_flight_ -= keys;
+            bytes_in_flight_ -= bytes;
             if (!reply[Field::ok].is_true()) return;
             restored_.written += keys;
             restored_.timed += timed;
@@ -177,7 +185,7 @@ private:
     blocking::BulkWriter bulk_;
     KeyBatch batch_;
     std::uint64_t timed_in_batch_ = 0;  // The keys of `batch_` with a time to live or a lease.
-    std::uint64_t keys_in_flight_ = 0;
+    std::uint64_t keys_in_flight_ = 0, bytes_in_flight_ = 0;
     Restored restored_;
 };
 
