@@ -24,6 +24,7 @@ constexpr TimerId kChangeLinks = 3;
 constexpr TimerId kTellTaken = 4;
 constexpr TimerId kLookAtNames = 5;
 constexpr TimerId kCheckKeys = 6;
+constexpr TimerId kProbe = 7;
 constexpr Duration kCheckInterval = std::chrono::milliseconds(250);
 constexpr Duration kTellTakenEvery = std::chrono::milliseconds(10);
 
@@ -271,6 +272,9 @@ void Bus::on_timer(TimerId id) {
         context_.set_timer(kCheckLinks, kCheckInterval);
     } else if (id == kCheckKeys) {
         check_keys();
+    } else if (id == kProbe) {
+        lateness_.tick(context_.now());
+        probe();
     } else if (id == kTellTaken) {
         tell_taken();
     } else if (id == kChangeLinks) {
@@ -283,6 +287,16 @@ void Bus::on_timer(TimerId id) {
                      "an actor did not stop in time; shutting down without waiting for it");
         advance_stop();
     }
+}
+
+void Bus::probe() {
+    if (context_.now() >= shared_.vitals.probe_until.load()) {
+        lateness_.stop();
+        return round_trips_.end_probes();
+    }
+    if (!lateness_.is_running()) lateness_.start(context_.now());
+    round_trips_.probe(context_.now());
+    context_.set_timer(kProbe, LatenessGauge::kInterval);
 }
 
 // A process that has ended may leave bytes on the way, so its link must be up too.
@@ -408,12 +422,15 @@ void Bus::take_vitals() {
 }
 
 void Bus::on(const GatewayReport& report, const Envelope&) {
-    Vitals vitals{report, links_.traffic()};
+    if (!lateness_.is_running()) probe();
+    Vitals vitals{report, links_.traffic(), lateness_.total()};
     for (auto& [peer, traffic] : vitals.peers) {
         const PeerPort::Heard heard = peer_port_.heard_of(peer);
         traffic.heard = heard.messages;
         traffic.heard_bytes = heard.bytes;
         traffic.round_trips = round_trips_.of(peer);
+        traffic.unanswered = round_trips_.unanswered(peer, context_.now());
+        traffic.arrived = peer_port_.arrived_from(peer);
     }
     shared_.vitals.answer(std::move(vitals));
 }

@@ -17,6 +17,7 @@
 #include "bus/auth/listener.hpp"
 #include "bus/client_port/client_port.hpp"
 #include "bus/metrics/clock_watch.hpp"
+#include "bus/metrics/lateness.hpp"
 #include "bus/peers/links.hpp"
 #include "bus/peers/port.hpp"
 #include "bus/peers/reachability.hpp"
@@ -79,6 +80,7 @@ private:
     void attach_relay(RelayLanes::End& lanes);
     void check_keys();
     void look_at_slow_links();
+    void probe();
     void warn_of_plain_ports();
     bool has(ActorName actor) const;
     template <class News>
@@ -120,6 +122,7 @@ private:
     LongestTurn turn_told_;
     Reachability reachability_;
     PeersUnreachable unreachable_told_;
+    LatenessGauge lateness_;
     std::optional<ClockWatch> clocks_;  // from the start on
 };
 

@@ -70,6 +70,8 @@ public:
     std::shared_ptr<const Vitals> vitals(Duration patience) {
         return shared_.vitals.ask(patience, [this] { network_worker().wake(); });
     }
+    // See VitalsExchange::probe_until. From any thread.
+    void probe_until(Moment end) { shared_.vitals.probe_until = end; }
     // The endpoints as bound. trace_endpoint() is empty if the node publishes no trace.
     const std::string& peer_endpoint() const { return bus_->peer_endpoint(); }
     const std::string& client_endpoint() const { return bus_->client_endpoint(); }

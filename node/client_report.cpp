@@ -69,6 +69,7 @@ Value locks_answer(LoadMeter& meter, Moment now) {
         locks.push_back(with_sender({{"lock", Blob{key}},
                                      {"revision", entry.revision},
                                      {"released", entry.released},
+                                     {"renewed", entry.renewed},
                                      {"held", !entry.released && age < entry.ttl},
                                      {"ttl_ms", entry.ttl / milliseconds(1)},
                                      {"ago_ms", age / milliseconds(1)}},

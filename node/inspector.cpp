@@ -17,6 +17,7 @@
 #include "messages/text.hpp"
 #include "node/client_report.hpp"
 #include "node/config/printing.hpp"
+#include "node/figures.hpp"
 #include "node/trace_file.hpp"
 
 namespace raftbus::node {
@@ -47,16 +48,23 @@ bool may_commit(std::string_view type) {
     return type.starts_with("AppendEntries") || type == "Appended" || type == "Heartbeat";
 }
 
-// `hides_keys`: the asker shows the answer to readers who may not trace.
-Value vitals_answer(const Observed& observed, bool hides_keys) {
+Value vitals_answer(const Observed& observed, const Value& question) {
+    // The asker shows the answer to readers who may not trace.
+    const bool hides_keys = question["hide_keys"].is_true();
+    const bool wants_figures = question["figures"].is_true();
+    // A view that asks less often gets measurements of a part of the time.
+    constexpr Duration kProbesLast = std::chrono::seconds(3);
+    if (wants_figures) observed.node.probe_until(steady_now() + kProbesLast);
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
     const GatewayReport unanswered{.shows_keys = false};
     const GatewayReport& gateway = vitals ? vitals->gateway : unanswered;
     Value::List terms;
     for (const Term term : gateway.end.terms) terms.emplace_back(term.value);
-    Value::Map answer{{"metrics", metrics_text(observed, vitals.get())},
-                      {"terms", terms},
-                      {"status", status_in(vitals.get())}};
+    Value::Map answer{{"terms", terms}, {"status", status_in(vitals.get())}};
+    if (wants_figures)
+        answer.emplace_back("figures", encode_figures(figures_of(observed, vitals.get())));
+    else
+        answer.emplace_back("metrics", metrics_text(observed, vitals.get()));
     answer.append_range(
         client_report(observed.node.load(), gateway, gateway.shows_keys && !hides_keys));
     return answer;
@@ -344,7 +352,7 @@ void Inspector::log_slow(const Node& node, const SlowLine& line) {
 
 Value Inspector::answer(const Observed& observed, const Value& question) {
     const std::string_view ask = question["ask"].text();
-    if (ask == "vitals") return vitals_answer(observed, question["hide_keys"].is_true());
+    if (ask == "vitals") return vitals_answer(observed, question);
     if (ask == "options") return printed_config(options_);
     if (ask == "journal") return journal_answer(*journal_, shows_keys(observed));
     if (ask == "marks")

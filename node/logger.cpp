@@ -19,6 +19,8 @@
 #include <ctime>
 #include <mutex>
 
+#include "base/check.hpp"
+#include "base/os/clock.hpp"
 #include "base/program/display.hpp"
 #include "base/program/failure.hpp"
 #include "base/program/files.hpp"
@@ -172,14 +174,58 @@ private:
     const NodeLogger::Output output_;
 };
 
-// Needs no lock: the two sinks behind it have theirs.
+// Keeps the last errors for the diagnosis. Invariant: it has at most kKindsMax entries, whose texts
+// differ in more than their numbers.
+class ErrorSink final : public spdlog::sinks::base_sink<std::mutex> {
+public:
+    ErrorSink() { set_level(spdlog::level::err); }
+
+    std::vector<LoggedError> errors() {
+        const std::scoped_lock lock(mutex_);
+        std::vector<LoggedError> errors;
+        for (const Kind& kind : kinds_) {
+            errors.push_back(kind.last);
+            errors.back().ago = steady_now() - kind.at;
+        }
+        return errors;
+    }
+
+private:
+    static constexpr std::size_t kKindsMax = 8;
+    struct Kind {
+        std::string words;  // The text without its digits.
+        Moment at;
+        LoggedError last = {};
+    };
+
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        const std::string text(
+            parse_log_line({message.payload.data(), message.payload.size()}).text);
+        Kind kind{.words = text, .at = steady_now(), .last = {.text = text, .count = 1}};
+        std::erase_if(kind.words, [](char c) { return c >= '0' && c <= '9'; });
+        if (const auto earlier = std::ranges::find(kinds_, kind.words, &Kind::words);
+            earlier != kinds_.end()) {
+            kind.last.pause = kind.at - earlier->at;
+            kind.last.count += earlier->last.count;
+            kinds_.erase(earlier);
+        }
+        if (kinds_.size() == kKindsMax) kinds_.erase(kinds_.begin());
+        kinds_.push_back(std::move(kind));
+        CHECK(kinds_.size() <= kKindsMax);
+    }
+    void flush_() override {}
+
+    std::vector<Kind> kinds_;  // The oldest comes first.
+};
+
+// Needs no lock: the sinks behind it have theirs.
 class NodeLogger::Sink : public spdlog::sinks::dist_sink_st {
 public:
     Sink(const std::string& format, Output other)
         : to_stderr(other ? nullptr : std::make_shared<StderrSink>(format)),
           output(other ? spdlog::sink_ptr(std::make_shared<OutputSink>(std::move(other)))
                        : to_stderr) {
-        set_sinks({end, output});
+        set_sinks({end, errors, output});
     }
 
     bool wants(const spdlog::details::log_msg& message) const {
@@ -196,6 +242,7 @@ public:
 
     using Ring = spdlog::sinks::ringbuffer_sink_mt;
     const std::shared_ptr<Ring> end = std::make_shared<Ring>(1'000);
+    const std::shared_ptr<ErrorSink> errors = std::make_shared<ErrorSink>();
     const std::shared_ptr<StderrSink> to_stderr;  // It is null if the lines go elsewhere.
     const spdlog::sink_ptr output;
     std::array<std::atomic<spdlog::level::level_enum>, kActorCount + 1> levels;
@@ -242,6 +289,10 @@ std::string NodeLogger::levels() const {
         if (sink_->levels[i] != sink_->levels.back())
             text += fmt::format(", {} {}", to_string(ActorName(i)), level_name(sink_->levels[i]));
     return text;
+}
+
+std::vector<LoggedError> NodeLogger::errors() const {
+    return sink_->errors->errors();
 }
 
 std::uint64_t NodeLogger::dropped_lines() const {

@@ -9,7 +9,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "node/figures.hpp"
 #include "node/host/log_rotation.hpp"
 
 namespace raftbus::node {
@@ -33,6 +35,8 @@ public:
     std::string levels() const;
     // The last thousand lines.
     std::string end() const;
+    // Returns the last errors, the oldest first. Those that differ only in numbers count as one.
+    std::vector<LoggedError> errors() const;
     std::uint64_t dropped_lines() const;
 
 private:

@@ -116,9 +116,11 @@ void LoadMeter::add_lock_write(const LockWrite& write, Moment now) {
     locks_.add(write, now);
 }
 
-LockHolders::Entries LoadMeter::locks(Moment now) {
+std::vector<std::pair<std::string, LockHolders::Entry>> LoadMeter::locks(Moment now) {
     const std::scoped_lock lock(mutex_);
-    return locks_.recent(now);
+    std::vector all(std::from_range, locks_.lapsed(now));
+    all.append_range(locks_.recent(now));
+    return all;
 }
 
 Moment LoadMeter::locks_complete_since() {

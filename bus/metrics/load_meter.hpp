@@ -76,7 +76,8 @@ public:
     LoadReport report(Moment now);
 
     void add_lock_write(const LockWrite& write, Moment now);
-    LockHolders::Entries locks(Moment now);
+    // Returns the last write to each lock, and the renewals that have lapsed before it.
+    std::vector<std::pair<std::string, LockHolders::Entry>> locks(Moment now);
     Moment locks_complete_since();
 
 private:

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <string>
 
@@ -29,8 +30,10 @@ public:
         Moment written;
         Duration ttl{};  // A release keeps the TTL of the write before it.
         bool released = false;
+        bool renewed = false;  // The write before this one came from the same connection, in time.
     };
     using Entries = std::map<std::string, Entry, std::less<>>;
+    using Lapsed = std::deque<std::pair<std::string, Entry>>;
 
     void add(const LockWrite& write, Moment now) {
         constexpr std::uint64_t kTtlMsMax = std::uint64_t{1} << 40;  // A Moment can hold that.
@@ -45,6 +48,15 @@ public:
         CHECK(entries_.size() <= kLocksMax);
         Entry& entry = found->second;
         if (write.revision <= entry.revision && now < entry.written + entry.ttl) return;  // a retry
+        const bool was_held = !entry.released && entry.revision != 0;
+        const bool renews =
+            was_held && entry.route == write.route && now < entry.written + entry.ttl;
+        if (was_held && entry.renewed && !renews &&
+            now + kExpiresEarlierBy >= entry.written + entry.ttl) {
+            if (lapsed_.size() == kLapsedMax) lapsed_.pop_front();
+            lapsed_.emplace_back(write.key, entry);
+        }
+        entry.renewed = renews;
         entry.route = write.route;
         entry.user = write.user;
         entry.revision = write.revision;
@@ -55,14 +67,26 @@ public:
     }
 
     const Entries& recent(Moment now) {
-        forget_if(
-            [&](const Entry& lock) { return now >= lock.written + lock.ttl + kKeptAfterTtl; });
+        forget_if([&](const Entry& lock) { return is_obsolete_at(now, lock); });
         return entries_;
+    }
+    // Returns the renewals whose TTL had run out when the lock was written again.
+    const Lapsed& lapsed(Moment now) {
+        std::erase_if(lapsed_, [&](const auto& lock) { return is_obsolete_at(now, lock.second); });
+        return lapsed_;
     }
     // The table has the last write to each lock that was written after this time.
     Moment complete_since() const { return complete_since_; }
 
 private:
+    static constexpr std::size_t kLapsedMax = 16;
+    // A TTL begins when the leader takes the write, and `written` is the time of the reply.
+    static constexpr Duration kExpiresEarlierBy = std::chrono::milliseconds(500);
+
+    static bool is_obsolete_at(Moment now, const Entry& lock) {
+        return now >= lock.written + lock.ttl + kKeptAfterTtl;
+    }
+
     void forget_if(const auto& is_obsolete) {
         std::erase_if(entries_, [&](const auto& lock) {
             if (!is_obsolete(lock.second)) return false;
@@ -82,6 +106,7 @@ private:
     }
 
     Entries entries_;
+    Lapsed lapsed_;  // It has at most kLapsedMax entries, the oldest first.
     Moment next_search_;
     Moment complete_since_;
 };

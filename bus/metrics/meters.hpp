@@ -45,6 +45,12 @@ struct alignas(64) ActorMeters {
     TimeMeter turns;
     TimeMeter waits;  // of messages in its mailbox
     std::array<CountMeter, kMessageCount> handled;
+
+    // Returns 0 between turns.
+    Duration turn_age(Moment now) const {
+        const Moment since = turn_since.load();
+        return since == Moment() ? Duration() : now - since;
+    }
 };
 
 class NodeMeters {

@@ -168,7 +168,10 @@ void PeerPort::take_admitted(const Preamble& preamble, Moment now) {
     if (preamble.from.value < 64 && (shared_.deaf_to >> preamble.from.value & 1)) return;
     if (frames_.size() > kHeadFrame && frames_[kHeadFrame].size() > kHeadBytesMax)
         return complain("message", "its header is too long", now);
-    if (round_trips_.take(preamble.from, view_of(frames_[kHeadFrame]))) return;
+    if (round_trips_.take(preamble.from, view_of(frames_[kHeadFrame]))) {
+        ++heard_[preamble.from].messages;
+        return;
+    }
     std::uint64_t bytes = 0;
     for (const zmq::message_t& frame : std::span(frames_).subspan(kHeadFrame))
         bytes += frame.size();

@@ -42,11 +42,12 @@ public:
     zmq::socket_t& socket() { return socket_; }
     void set_post(Router& post) { post_ = &post; }
     PeerAdmission& admission() { return admission_; }
-    // The messages of one peer that were taken.
+    // The messages of one peer that were taken, including its pings.
     struct Heard {
         std::uint64_t messages = 0, bytes = 0;
     };
     Heard heard_of(NodeId peer) const { return heard_.contains(peer) ? heard_.at(peer) : Heard(); }
+    ArrivedPackets arrived_from(NodeId peer) const { return arrivals_.packets_from(peer); }
 
     int fd() const override { return socket_.get(zmq::sockopt::fd); }
     bool take(std::size_t bound) override;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "bus/peers/round_trips.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <string>
 
@@ -14,6 +15,7 @@ constexpr char kPingMark = '?', kPongMark = '!';
 constexpr std::size_t kPingBytesMax = 20;
 constexpr Duration kPingEvery = std::chrono::seconds(30);
 constexpr Duration kPingAgainAfter = std::chrono::seconds(1);
+constexpr Duration kProbeEvery = std::chrono::milliseconds(100);
 
 Duration::rep ping_time(Moment now) {
     return std::chrono::duration_cast<Duration>(now.time_since_epoch()).count();
@@ -27,6 +29,28 @@ void RoundTrips::ping(Moment now) {
         measured.ping_at = now + kPingAgainAfter;
         send(peer, kPingMark, std::to_string(ping_time(steady_now())));
     }
+}
+
+void RoundTrips::probe(Moment now) {
+    if (now < probed_at_ + kProbeEvery) return;
+    probed_at_ = now;
+    for (auto& [peer, measured] : measured_) {
+        if (!links_.is_up(peer))
+            measured.awaited_since.reset();
+        else if (!measured.awaited_since)
+            measured.awaited_since = now;
+        send(peer, kPingMark, std::to_string(ping_time(now)));
+    }
+}
+
+void RoundTrips::end_probes() {
+    for (auto& [peer, measured] : measured_) measured.awaited_since.reset();
+}
+
+Duration RoundTrips::unanswered(NodeId peer, Moment now) const {
+    const auto measured = measured_.find(peer);
+    if (measured == measured_.end()) return {};
+    return std::max(now - measured->second.awaited_since.value_or(now), Duration());
 }
 
 void RoundTrips::greet(NodeId peer) {
@@ -49,6 +73,12 @@ bool RoundTrips::take(NodeId peer, std::string_view head) {
     if (measured == measured_.end() || sent <= 0 || sent > now) return true;
     measured->second.times.add(Duration(now - sent));
     measured->second.ping_at = steady_now() + kPingEvery;
+    // Pings are answered in their order, so the next one is now the oldest.
+    std::optional<Moment>& awaited = measured->second.awaited_since;
+    if (sent >= ping_time(probed_at_))
+        awaited.reset();
+    else if (awaited)
+        awaited = std::max(*awaited, Moment(Duration(sent)) + kProbeEvery);
     return true;
 }
 

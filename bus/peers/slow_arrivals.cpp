@@ -23,12 +23,18 @@ struct SocketActivity {
 };
 
 // Returns nullopt for a closed descriptor, and for a Unix socket.
-std::optional<SocketActivity> activity_of(int socket, Moment now) {
+std::optional<tcp_info> tcp_info_of(int socket) {
     tcp_info info{};
     socklen_t size = sizeof info;
     if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return std::nullopt;
-    return SocketActivity{now - std::chrono::milliseconds(info.tcpi_last_data_recv),
-                          now - std::chrono::milliseconds(info.tcpi_last_data_sent)};
+    return info;
+}
+
+std::optional<SocketActivity> activity_of(int socket, Moment now) {
+    return tcp_info_of(socket).transform([now](const tcp_info& info) {
+        return SocketActivity{now - std::chrono::milliseconds(info.tcpi_last_data_recv),
+                              now - std::chrono::milliseconds(info.tcpi_last_data_sent)};
+    });
 }
 
 // A message that is just being delivered is not slow, so bytes must arrive before each of two
@@ -100,6 +106,14 @@ std::vector<SlowArrivals::Slow> SlowArrivals::look(Moment now) {
             found.push_back({connection, is_busy});
     }
     return found;
+}
+
+ArrivedPackets SlowArrivals::packets_from(NodeId peer) const {
+    const auto connection = std::ranges::find(connections_, peer, &Connection::peer);
+    if (connection == connections_.end()) return {};
+    const std::optional<tcp_info> info = tcp_info_of(connection->socket);
+    if (!info || cookie_of(connection->socket) != connection->cookie) return {};
+    return {info->tcpi_bytes_received, info->tcpi_data_segs_in, info->tcpi_rcv_ooopack};
 }
 
 }  // namespace raftbus

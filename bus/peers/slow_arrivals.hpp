@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "bus/metrics/vitals.hpp"
 #include "bus/peers/link_options.hpp"
 
 namespace raftbus {
@@ -59,6 +60,8 @@ public:
 
     // Call it once in each LinkOptions::look_every(), or somewhat less often.
     std::vector<Slow> look(Moment now);
+    // Returns zeros unless the peer has a TCP connection.
+    ArrivedPackets packets_from(NodeId peer) const;
 
 private:
     const LinkOptions options_;

@@ -201,7 +201,7 @@ Value::List status_records(const std::vector<blocking::NodeView>& views,
 void note_diagnosis(const Output& output, const observe::Diagnosis& diagnosis) {
     std::vector<std::string> notes;
     for (const observe::Finding& finding : diagnosis.findings) {
-        if (!finding.impairs) continue;
+        if (!finding.impairs()) continue;
         const bool is_gravest = notes.empty();
         if (is_gravest || output.columns == 0 || finding.node == 0)
             notes.push_back(is_gravest ? diagnosis.sentence : finding.text);

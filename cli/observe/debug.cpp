@@ -88,10 +88,14 @@ private:
             return record;
         }
         add(node.name() + "-status.json", to_json(*node.status));
-        add_answer(node.name() + "-metrics.txt", {node.vitals.value["metrics"], node.vitals.error});
+        const auto answer_to = [&](std::string_view ask) {
+            return observe::ask_nodes(client_, {node}, {{"ask", ask}},
+                                      client_.timeout())[node.node];
+        };
+        const observe::NodeAnswer vitals = answer_to("vitals");
+        add_answer(node.name() + "-metrics.txt", {vitals.value["metrics"], vitals.error});
         for (const std::string_view ask : {"options", "log", "machine"}) {
-            const observe::NodeAnswer answer =
-                observe::ask_nodes(client_, {node}, {{"ask", ask}}, client_.timeout())[node.node];
+            const observe::NodeAnswer answer = answer_to(ask);
             add_answer(fmt::format("{}-{}.txt", node.name(), ask), answer);
             if (ask == "log") record.emplace_back("warnings", last_warnings(answer.value.text()));
         }

@@ -41,54 +41,59 @@ struct TopTables {
     }
 
     void add(const observe::NodeLook& node, const observe::Look& before, const observe::Look& now) {
-        const observe::Figures growth =
-            node.load_since(&before == &now ? nullptr : before.find(node.node));
-        const double seconds = std::chrono::duration<double>(now.at - before.at).count();
-        const auto whole = [&](double figure) {
-            return growth.empty() ? Value() : Value(std::lround(figure));
+        const observe::Counters growth =
+            node.since(&before == &now ? nullptr : before.find(node.node));
+        const auto whole = [&](std::int64_t figure) {
+            return growth.empty() ? Value() : Value(figure);
+        };
+        const auto per_second = [&](double amount) {
+            return growth.empty() ? Value()
+                                  : Value(std::lround(amount / observe::seconds_in(growth.time)));
+        };
+        const auto percent_of_time = [&](Duration time) {
+            return per_second(100 * observe::seconds_in(time));
+        };
+        const auto quantile_us = [&](const TimeBuckets& times, double share) {
+            return whole(observe::quantile_of(times, share).count());
         };
         const std::uint64_t commit = now.leader() ? (*now.leader())[Field::commit].number() : 0;
+        const TimeBuckets requests = observe::requests_without_polls(growth);
         report.nodes.rows.push_back(
             {node.node, node.role(), node[Field::term],
              !node.status ? lag_of(node, now)
              : commit     ? Value(commit - std::min(commit, node[Field::applied].number()))
                           : Value(),
-             whole(growth.sum("request_duration_seconds_count") / seconds),
-             whole(1e6 * growth.quantile("request_duration_seconds", 0.99)),
-             whole(node.figures.sum("requests_in_flight")),
-             whole(1e6 * growth.quantile("log_sync_duration_seconds", 0.99)),
-             whole(100 * growth.sum("process_cpu_seconds_total") / seconds),
-             whole(1e3 * node.disk_wait())});
+             per_second(static_cast<double>(observe::count_of(requests))),
+             quantile_us(requests, 0.99),
+             growth.empty() ? Value() : node.vitals.value["status"][Field::in_flight],
+             quantile_us(growth.syncs, 0.99), percent_of_time(growth.cpu_time),
+             whole(node.disk_wait() / 1ms)});
         for (std::size_t i = 0; i < kActorCount && !growth.empty(); ++i) {
-            const std::string actor = fmt::format(R"(actor="{}")", to_string(ActorName(i)));
+            const auto name = static_cast<ActorName>(i);
+            const auto& actor = growth.of(name);
             report.actors.rows.push_back(
-                {node.node, to_string(ActorName(i)),
-                 whole(growth.sum("actor_messages_total", actor) / seconds),
-                 whole(100 * growth.sum("actor_handle_duration_seconds_sum", actor) / seconds),
-                 whole(1e6 * growth.quantile("actor_handle_duration_seconds", 0.5, actor)),
-                 whole(1e6 * growth.quantile("actor_handle_duration_seconds", 0.99, actor)),
-                 whole(node.figures.sum("actor_queue_depth", actor)),
-                 whole(1e6 * growth.quantile("actor_queue_duration_seconds", 0.99, actor))});
+                {node.node, to_string(name),
+                 per_second(static_cast<double>(observe::messages_without_polls(growth, name))),
+                 percent_of_time(Duration(actor.turns.sum_us)), quantile_us(actor.turns, 0.5),
+                 quantile_us(actor.turns, 0.99), whole(node.figures.of(name).queued),
+                 quantile_us(actor.waits, 0.99)});
         }
     }
 
     void add_machine(const observe::NodeLook& node) {
         if (node[Field::machine].text().empty()) return;
-        const auto ms = [&](const char* name) { return std::lround(1e3 * node.figures.sum(name)); };
         report.machine.rows.push_back(
             {node.node, node[Field::machine], node[Field::machine_version],
              node[Field::machine_supports], node[Field::machine_commands],
-             node[Field::machine_saving].is_true() ? "yes" : "no", ms("machine_last_save_seconds"),
-             ms("machine_replay_seconds")});
+             node[Field::machine_saving].is_true() ? "yes" : "no",
+             node.figures.machine_last_save / 1ms, node.figures.machine_replay / 1ms});
     }
 
     void add_peers(const observe::NodeLook& node, const observe::Look& now) {
         for (const observe::NodeLook& peer : now.nodes) {
             if (&node != now.leader() || &peer == &node || node.figures.empty()) continue;
-            const std::string label = fmt::format(R"(peer="{}")", peer.node);
-            report.peers.rows.push_back(
-                {node.node, peer.node, lag_of(peer, now),
-                 std::lround(node.figures.sum("raft_peer_credit_bytes", label))});
+            report.peers.rows.push_back({node.node, peer.node, lag_of(peer, now),
+                                         node.figures.of_peer(peer.node).credit_bytes});
         }
     }
 
@@ -148,17 +153,35 @@ TopReport report_of_looks(const Session& session, const observe::Looks& looks,
     return std::move(report);
 }
 
-// What the data actors report of themselves: names of docs/reference/metrics.md.
-constexpr std::pair<std::string_view, std::string_view> kReported[] = {
-    {"storage", "raft_first_index raft_durable_index log_bytes disk_free_bytes"},
-    {"state_machine",
-     "raft_applied_index state_flushed_index keys keys_expiring sessions state_bytes "
-     "value_live_bytes value_file_bytes value_pinned_bytes snapshot_size_bytes "
-     "snapshot_received_bytes"},
-    {"gateway",
-     "clients requests_in_flight requests_in_flight_bytes replies_unread_bytes watches"}};
+// Returns what a data actor reports of itself, with the names of docs/reference/metrics.md.
+Value::Map reported_state(const observe::NodeLook& node, std::string_view actor) {
+    const observe::Figures& figures = node.figures;
+    const auto of_status = [&](Field field) { return node.vitals.value["status"][field].number(); };
+    if (actor == "storage")
+        return {{"raft_first_index", of_status(Field::first)},
+                {"raft_durable_index", figures.durable.value},
+                {"log_bytes", of_status(Field::log_bytes)},
+                {"disk_free_bytes", figures.disk_free_bytes}};
+    if (actor == "gateway")
+        return {{"clients", of_status(Field::clients)},
+                {"requests_in_flight", of_status(Field::in_flight)},
+                {"requests_in_flight_bytes", of_status(Field::in_flight_bytes)},
+                {"replies_unread_bytes", of_status(Field::unread_bytes)},
+                {"watches", figures.watches}};
+    return {{"raft_applied_index", of_status(Field::applied)},
+            {"state_flushed_index", figures.flushed.value},
+            {"keys", of_status(Field::keys)},
+            {"keys_expiring", figures.keys_expiring},
+            {"sessions", figures.sessions},
+            {"state_bytes", figures.state_bytes},
+            {"value_live_bytes", of_status(Field::large_value_bytes)},
+            {"value_file_bytes", of_status(Field::value_file_bytes)},
+            {"value_pinned_bytes", of_status(Field::value_pinned_bytes)},
+            {"snapshot_size_bytes", figures.snapshot_bytes},
+            {"snapshot_received_bytes", figures.snapshot_received_bytes}};
+}
 
-Exit print_reported(const Session& session, std::string_view actor, std::string_view names,
+Exit print_reported(const Session& session, std::string_view actor,
                     const std::vector<blocking::NodeView>& only) {
     observe::Looker looker(*session.client);
     Value::Map states;
@@ -168,10 +191,8 @@ Exit print_reported(const Session& session, std::string_view actor, std::string_
             session.output.note(fmt::format("{}: no metrics: {}", node.name(), node.vitals.error));
             continue;
         }
-        Value::Map state;
-        for (const std::string& name : split(names, ' '))
-            state.emplace_back(name, std::lround(node.figures.sum(name)));
-        states.emplace_back(node.name(), Value::Map{{std::string(actor), state}});
+        states.emplace_back(node.name(),
+                            Value::Map{{std::string(actor), reported_state(node, actor)}});
     }
     print_json(session.output, states);
     return states.empty() ? Exit::unreachable : Exit::done;
@@ -181,8 +202,8 @@ Exit print_reported(const Session& session, std::string_view actor, std::string_
 Exit print_states(const Session& session, const std::vector<blocking::NodeView>& only) {
     const std::string actor = session.options.text("actor");
     if (actor == "bus") refuse("--actor", actor, "has no state to show", "omit --state");
-    for (const auto& [name, reported] : kReported)
-        if (name == actor) return print_reported(session, actor, reported, only);
+    if (actor == "storage" || actor == "state_machine" || actor == "gateway")
+        return print_reported(session, actor, only);
     Value::Map states;
     for (const auto& [whose, recording] : recordings_of_nodes(session)) {
         if (whose.part != recording::Part::raft) continue;

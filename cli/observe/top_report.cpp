@@ -102,6 +102,8 @@ public:
             observe::finding_lines(diagnosis["findings"], size_.columns, room_beyond(reserved));
         add(findings.lines, room());
         complete_ = complete_ && findings.complete;
+        if (const Value& service = diagnosis["service"]["text"]; !service.empty())
+            add(wrap(service), room_beyond(reserved));
         if (const std::string recent = observe::recent_summary(diagnosis); !recent.empty())
             add({shortened(recent, size_.columns)}, room_beyond(reserved));
     }

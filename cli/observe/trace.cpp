@@ -344,8 +344,8 @@ constexpr Subcommand kTraceActions[] = {
      .synopsis = "[QUESTION|KEY [REQUEST]]",
      .summary = "list what is wrong, with causes and next steps",
      .details =
-         "Lists current and then recent problems, the worst first. A question prints one chain of "
-         "causes instead, and exits with 1 if its root is unknown:\n"
+         "Measures what clients get, and lists current and then recent problems, the worst first. "
+         "A question prints one chain of causes instead, and exits with 1 if its root is unknown:\n"
          "  leader, term        the last election, or why there is no leader\n"
          "  commit              which voters delay the writes\n"
          "  refused [REQUEST]   the last error that a client has received\n"

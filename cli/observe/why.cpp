@@ -69,13 +69,11 @@ void print_findings(const Output& output, const observe::Diagnosis& diagnosis,
         print_lines(list.lines);
     };
 
+    if (diagnosis.service.is_known) print_sentence(diagnosis.service.text());
     print_sentence(diagnosis.headline);
     print_list_of(record["findings"]);
     if (!diagnosis.recent.empty())
         print_sentence(fmt::format("In the last {} minutes:", observe::kRecent.count()));
-    else if (diagnosis.state == "healthy" && diagnosis.unknown.empty())
-        print_sentence(fmt::format("No node has noted a problem in the last {} minutes.",
-                                   observe::kRecent.count()));
     print_list_of(record["recent"]);
     for (const std::string& unknown : diagnosis.unknown) print_sentence(unknown);
     if (!load.empty()) print_sentence(load);
@@ -88,8 +86,8 @@ void list_findings(const Session& session) {
     observe::Looker looker(*session.client);
     const observe::Look& look = first_look(session, looker);
     const NodeId node = node_asked_about(session, look);
-    observe::Diagnosis diagnosis =
-        observe::final_diagnosis(*session.client, looker.recall(patience_of_why(session)));
+    observe::Diagnosis diagnosis = observe::final_diagnosis(
+        *session.client, looker.recall(patience_of_why(session)), observe::Watch::service);
     for (std::vector<observe::Finding>* findings : {&diagnosis.findings, &diagnosis.recent})
         std::erase_if(*findings, [&](const observe::Finding& finding) {
             return node && finding.node != 0 && finding.node != node.value;

@@ -4,15 +4,13 @@
 #include <fmt/format.h>
 
 #include <ctime>
-#include <filesystem>
-#include <fstream>
-#include <semaphore>
 
 #include "base/os/clock.hpp"
 #include "base/time_buckets.hpp"
 #include "bus/open_files.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/text.hpp"
+#include "node/host/usage.hpp"
 #include "node/http/exposition.hpp"
 #include "node/http/paths.hpp"
 #include "node/http/trouble.hpp"
@@ -228,10 +226,8 @@ void add_actors(Exposition& out, const NodeMeters& meters) {
     out.family("actor_handle_duration_seconds", "Duration of the actor's turns.");
     for (const auto& [label, actor] : actors) out.sample(actor->turns.read(), label);
     out.family("actor_turn_age_seconds", "Age of the actor's current turn, or 0 between turns.");
-    for (const auto& [label, actor] : actors) {
-        const Moment since = actor->turn_since.load();
-        out.sample(since == Moment() ? 0 : seconds_of(steady_now() - since), label);
-    }
+    for (const auto& [label, actor] : actors)
+        out.sample(seconds_of(actor->turn_age(steady_now())), label);
     out.family("actor_messages_total", "Messages handled by the actor.");
     for (const auto& [label, actor] : actors)
         for (MessageType type = 0; type < kMessageCount; ++type)
@@ -239,32 +235,16 @@ void add_actors(Exposition& out, const NodeMeters& meters) {
                 out.sample(count, fmt::format(R"({},type="{}")", label, name_of(type)));
 }
 
-// Files may go away meanwhile.
-std::uint64_t bytes_in_directory(const std::string& directory) {
-    std::uint64_t bytes = 0;
-    std::error_code error, gone;
-    for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
-         at.increment(error))
-        if (const std::uint64_t size = at->file_size(gone); !gone) bytes += size;
-    return bytes;
-}
-
 void add_disk(Exposition& out, const Observed& observed) {
     out.family("log_sync_duration_seconds", "Time to write and sync a batch of log entries.")
         .sample(observed.syncs.read());
-    // A file system that hangs must leave threads for the probes.
-    static std::counting_semaphore<> at_the_disk(4);
-    if (!at_the_disk.try_acquire()) return;
-    out.family("state_bytes", "Size of the state files in bytes.")
-        .sample(bytes_in_directory(observed.data + "/state"));
-    std::error_code error;
-    const std::filesystem::space_info space = std::filesystem::space(observed.data, error);
-    at_the_disk.release();
-    if (error) return;
+    const std::optional<DiskUsage> disk = disk_usage(observed.data);
+    if (!disk) return;
+    out.family("state_bytes", "Size of the state files in bytes.").sample(disk->state_bytes);
     out.family("disk_free_bytes", "Free space on the data directory's file system.")
-        .sample(space.available);
+        .sample(disk->free_bytes);
     out.family("disk_size_bytes", "Size of the data directory's file system.")
-        .sample(space.capacity);
+        .sample(disk->size_bytes);
 }
 
 std::string consumer_label(std::string_view consumer) {
@@ -319,16 +299,6 @@ void add_caches(Exposition& out, const Observed& observed) {
     for (const auto& [label, meter] : caches) out.sample(meter->misses(), label);
 }
 
-// The number in a line of /proc/self/status.
-std::uint64_t process_figure(std::string_view name) {
-    std::ifstream lines("/proc/self/status");
-    lines.imbue(std::locale::classic());
-    std::uint64_t figure = 0;
-    for (std::string word; lines >> word;)
-        if (word == name && lines >> figure) break;
-    return figure;
-}
-
 void add_process(Exposition& out) {
     out.family("build_info", "Release version as a label; always 1.")
         .sample(1, "version=\"" RAFTBUS_VERSION "\"");
@@ -337,8 +307,8 @@ void add_process(Exposition& out) {
     out.family("process_cpu_seconds_total", "User and system CPU time in seconds.")
         .sample(static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
     out.family("process_resident_memory_bytes", "Resident memory in bytes.")
-        .sample(process_figure("VmRSS:") << 10);
-    out.family("process_threads", "Threads.").sample(process_figure("Threads:"));
+        .sample(resident_bytes());
+    out.family("process_threads", "Threads.").sample(thread_count());
     out.family("process_open_fds", "Number of open file descriptors.")
         .sample(std::min(open_files(), open_files_limit()));
     out.family("process_max_fds", "Maximum number of open file descriptors.")

@@ -1,37 +1,39 @@
 // SPDX-License-Identifier: MPL-2.0
-// figures: a node's metrics as numbers, and the arithmetic on them. A value.
+// figures: the arithmetic on a node's counters and histograms. Pure.
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <string>
-#include <string_view>
+
+#include "base/time_buckets.hpp"
+#include "node/figures.hpp"
 
 namespace raftbus::observe {
 
-// Names are those of docs/reference/metrics.md without `raftbus_`. `label` is one such as
-// actor="storage"; without it, all series of the name count.
-class Figures {
-public:
-    Figures() = default;
-    // From Prometheus's text format.
-    explicit Figures(std::string_view text);
+using node::Counters;
+using node::Figures;
 
-    bool empty() const { return series_.empty(); }
-    // 0 if there is no such series.
-    double sum(std::string_view name, std::string_view label = {}) const;
-    std::uint64_t of_peer(std::string_view name, std::uint64_t peer) const;
-    // Of a histogram, in seconds; linear within a bucket. 0 if it is empty.
-    double quantile(std::string_view name, double share, std::string_view label = {}) const;
-    // Adds how much each series has grown from `before` to `after`.
-    void add_growth(const Figures& before, const Figures& after);
-    void drop(std::string_view label);
-    // Lowers each matching series by `amount`, but not below 0.
-    void subtract(std::string_view name, std::string_view label, double amount);
+// Returns how much each counter has grown. A counter that has started again counts from 0.
+Counters growth_between(const Counters& before, const Counters& after);
 
-private:
-    std::map<std::string, std::map<std::string, double>, std::less<>>
-        series_;  // by name, by labels
-};
+// Returns the times of all requests except STATUS, with which monitors poll.
+TimeBuckets requests_without_polls(const Counters& counters);
+// Returns the number of messages that the actor has handled, except those that polls have caused.
+std::uint64_t messages_without_polls(const Counters& counters, ActorName actor);
+// True for the types of message with which a node collects the figures of its status.
+bool serves_only_polling(std::string_view type);
+// True for the types of message of which each request causes one, including a poll.
+bool carries_client_frames(std::string_view type);
+
+// Each of the following functions returns 0 for an empty histogram.
+void add_times(TimeBuckets& sum, const TimeBuckets& more);
+std::uint64_t count_of(const TimeBuckets& times);
+Duration mean_of(const TimeBuckets& times);
+// The result is interpolated within its bucket.
+Duration quantile_of(const TimeBuckets& times, double share);
+// Returns the mean in which each duration counts as often as it is long. Most of the total time
+// belongs to durations of about that length, however many short ones there are.
+Duration weighted_mean_of(const TimeBuckets& times);
+
+double seconds_in(Duration duration);
 
 }  // namespace raftbus::observe

@@ -12,8 +12,7 @@ void PeerLags::observe(const Look& look) {
     const NodeLook* leader = look.leader();
     bool unmatched = false;
     for (const NodeLook& node : look.nodes) {
-        const std::uint64_t match =
-            leader ? leader->figures.of_peer("raft_peer_match_index", node.node) : 0;
+        const std::uint64_t match = leader ? leader->figures.of_peer(node.node).match.value : 0;
         if (node.status)
             held_[node.node] = std::max(match, node[Field::commit].number());
         else if (match > 0)
@@ -50,8 +49,8 @@ void PeerLags::observe_previous_leader(const NodeLook& leader) {
 std::optional<std::uint64_t> PeerLags::of(std::uint64_t peer, const Look& look) const {
     const NodeLook* leader = look.leader();
     if (leader == nullptr) return std::nullopt;
-    if (leader->figures.of_peer("raft_peer_match_index", peer) > 0)
-        return leader->figures.of_peer("raft_peer_lag_entries", peer);
+    if (const LogIndex match = leader->figures.of_peer(peer).match)
+        return leader->vitals.value["status"][Field::last].number() - match.value;
     const auto held = held_.find(peer);
     if (held == held_.end()) return std::nullopt;
     const std::uint64_t last = (*leader)[Field::last].number();

@@ -8,7 +8,6 @@
 #include "base/os/clock.hpp"
 #include "base/program/interrupt.hpp"
 #include "clients/cpp/core/endpoints.hpp"
-#include "messages/catalog.hpp"
 #include "messages/protocol/field.hpp"
 
 namespace raftbus::observe {
@@ -22,34 +21,17 @@ Value NodeLook::role() const {
     return status ? (*status)[Field::role] : Value(connected ? "connected" : "down");
 }
 
-Figures NodeLook::since(const NodeLook* before) const {
-    Figures growth;
-    if (before && before->figures.sum("live") > 0 && figures.sum("live") > 0 &&
-        (*before)[Field::uptime_ms].number() <= (*this)[Field::uptime_ms].number())
-        growth.add_growth(before->figures, figures);
-    return growth;
+Counters NodeLook::since(const NodeLook* before) const {
+    const bool is_known =
+        before && before->figures.live && figures.live &&
+        (*before)[Field::uptime_ms].number() <= (*this)[Field::uptime_ms].number();
+    return is_known ? growth_between(before->figures.counters, figures.counters) : Counters();
 }
 
-Figures NodeLook::load_since(const NodeLook* before) const {
-    constexpr std::string_view kPoll = R"(op="STATUS")";
-    Figures growth = since(before);
-    const double polls = growth.sum("request_duration_seconds_count", kPoll);
-    growth.drop(kPoll);
-    for (MessageType type = 0; type < kMessageCount; ++type) {
-        const std::string label = "type=\"" + std::string(name_of(type)) + '"';
-        if (serves_only_polling(name_of(type))) growth.drop(label);
-        if (carries_client_frames(name_of(type)))
-            growth.subtract("actor_messages_total", label, polls);
-    }
-    return growth;
-}
-
-bool serves_only_polling(std::string_view type) {
-    return type.ends_with("Report") || type == "ClientsConnected" || type == "LongestTurn";
-}
-
-bool carries_client_frames(std::string_view type) {
-    return type == "ClientRequests" || type == "ClientReplies" || type == "RepliesTaken";
+void NodeLook::set_vitals(NodeAnswer answer) {
+    vitals = std::move(answer);
+    figures = node::decode_figures(vitals.value["figures"].text());
+    if (figures.empty() && vitals.error.empty()) vitals.error = "it runs another release";
 }
 
 const NodeLook* Look::find(std::uint64_t node) const {
@@ -74,13 +56,19 @@ std::uint64_t Look::term() const {
 
 void Looks::add(Look look) {
     push_back(std::move(look));
-    while (size() > 2 && back().at - front().at > std::chrono::seconds(10)) pop_front();
+    while (size() > 3 && back().at - front().at > std::chrono::seconds(10)) pop_front();
 }
 
 const Look* Looks::before(Duration least) const {
     for (auto look = rbegin(); look != rend(); ++look)
         if (back().at - look->at >= least) return &*look;
     return nullptr;
+}
+
+std::optional<Looks::Halves> Looks::halves(Duration least) const {
+    const Look* middle = before(least / 2);
+    const Look* first = middle ? before(back().at - middle->at + least / 2) : nullptr;
+    return first ? std::optional(Halves{*first, *middle}) : std::nullopt;
 }
 
 const Looks& Looker::look(Duration patience) {
@@ -143,7 +131,8 @@ const Looks& Looker::complete(Look look, Duration patience) {
     for (const blocking::NodeView& member : members_) {
         const NodeAnswer& vitals =
             answers.try_emplace(member.node, NodeAnswer{.error = look.trouble}).first->second;
-        look.nodes.push_back({member, Figures(vitals.value["metrics"].text()), vitals});
+        look.nodes.push_back({member});
+        look.nodes.back().set_vitals(vitals);
     }
     ask_the_silent(look, patience / 4);
     looks_.add(std::move(look));
@@ -177,8 +166,7 @@ void Looker::ask_the_silent(Look& look, Duration patience) try {
             continue;
         }
         node.status = status;
-        node.figures = Figures(vitals.value["metrics"].text());
-        node.vitals = vitals;
+        node.set_vitals(vitals);
     }
 } catch (const std::exception&) {  // they stay silent
     throw_if_interrupted();

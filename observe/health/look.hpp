@@ -5,6 +5,7 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 
 #include "messages/protocol/field.hpp"
 #include "node/http/trouble.hpp"
@@ -14,6 +15,10 @@
 #include "observe/health/stale_locks.hpp"
 
 namespace raftbus::observe {
+
+inline Value::Map question_for_vitals() {
+    return {{"ask", "vitals"}, {"figures", true}};
+}
 
 // With both `status` and `reason`, it answers only at its trace port.
 struct NodeLook : blocking::NodeView {
@@ -25,21 +30,16 @@ struct NodeLook : blocking::NodeView {
     node::NodeHealth health() const {
         return status ? node::NodeHealth(*status) : node::NodeHealth(Value());
     }
-    // The number of seconds for which the storage actor's current turn has lasted.
-    double disk_wait() const { return figures.sum("actor_turn_age_seconds", R"(actor="storage")"); }
+    // The time for which the storage actor's current turn has lasted.
+    Duration disk_wait() const { return figures.of(ActorName::storage).turn_age; }
     std::string name() const { return "n" + std::to_string(node); }
     // The role in its status. Without a status, the role is "connected" or "down".
     Value role() const;
     // How its counters have grown since then; nothing if that is not known.
-    Figures since(const NodeLook* before) const;
-    // Like since(), but without the requests and messages that polling by monitors has caused.
-    Figures load_since(const NodeLook* before) const;
+    Counters since(const NodeLook* before) const;
+    // Stores the node's answer to question_for_vitals(), with its figures.
+    void set_vitals(NodeAnswer answer);
 };
-
-// True for the types of message with which a node collects the figures of its status.
-bool serves_only_polling(std::string_view type);
-// True for the types of message of which each request causes one, including a poll.
-bool carries_client_frames(std::string_view type);
 
 struct Look {
     Duration at{};  // by a clock that never jumps
@@ -60,6 +60,12 @@ struct Looks : std::deque<Look> {
     void add(Look look);
     // The newest one that is at least that much older than the last; null if there is none.
     const Look* before(Duration least) const;
+
+    struct Halves {
+        const Look &first, &middle;  // The second half ends with the last look.
+    };
+    // Returns the newest looks that divide at least that time into two halves, if there are such.
+    std::optional<Halves> halves(Duration least) const;
 };
 
 class Looker {
@@ -86,7 +92,7 @@ private:
     void ask_the_silent(Look& look, Duration patience);
 
     const blocking::Client& like_;
-    Value::Map question_{{"ask", "vitals"}};
+    Value::Map question_ = question_for_vitals();
     std::string cluster_;  // The id of the cluster that the looks follow.
     std::vector<blocking::NodeView> members_;
     std::map<std::uint64_t, blocking::NodeView>

@@ -27,6 +27,11 @@ bool expired_after(blocking::Client& client, std::string_view key, std::uint64_t
 
 }  // namespace
 
+bool is_key_of_holder(std::string_view key) {
+    const std::optional<LockKeys> queue = LockKeys::around(key);
+    return !queue || key.starts_with(queue->holders());
+}
+
 // A holder can renew or release its lock at any node, so a write counts only if every member
 // remembers all writes to locks since then.
 std::vector<OverdueLock> overdue_locks(const Look& look) {
@@ -43,16 +48,21 @@ std::vector<OverdueLock> overdue_locks(const Look& look) {
                                time_in(node.vitals.value["locks_complete_ms"])});
     }
     std::vector<OverdueLock> overdue;
-    for (const Value* write : last_lock_writes(nodes)) {
-        const std::string_view key = (*write)["lock"].text();
-        if (const auto keys = LockKeys::around(key); keys && !key.starts_with(keys->holders()))
-            continue;  // A waiter holds nothing.
-        const Duration ttl = time_in((*write)["ttl_ms"]), age = time_in((*write)["ago_ms"]);
-        // A holder renews its lock after a third of the TTL (docs/clients/coordination.md).
-        const Duration due = std::min(ttl, ttl / 3 + std::max(ttl / 20, kLateByMin));
-        if (!(*write)["released"].is_true() && age >= due && age < remembered)
-            overdue.push_back({write, (*write)[Field::revision].number(), ttl, age});
-    }
+    const std::vector<const Value*> last_writes = last_lock_writes(nodes);
+    for (const NodeLook& node : look.nodes)
+        for (const Value& write : node.vitals.value["locks"].list()) {
+            if (!write["renewed"].is_true() || write["released"].is_true() ||
+                !is_key_of_holder(write["lock"].text()))
+                continue;
+            const Duration ttl = time_in(write["ttl_ms"]), age = time_in(write["ago_ms"]);
+            // A holder renews its lock after a third of the TTL (docs/clients/coordination.md).
+            // After a later write to the key, only an expiry matters.
+            const Duration due = std::ranges::contains(last_writes, &write)
+                                     ? std::min(ttl, ttl / 3 + std::max(ttl / 20, kLateByMin))
+                                     : ttl;
+            if (age >= due && age < remembered)
+                overdue.push_back({&write, write[Field::revision].number(), ttl, age});
+        }
     return overdue;
 }
 

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include "base/value.hpp"
@@ -13,14 +14,18 @@ namespace raftbus::observe {
 
 struct Look;
 
-// The last write to a lock that the nodes have noted. It points into a Look.
+// The last renewal of a lock that a node has noted. It points into a Look.
 struct OverdueLock {
     const Value* write = nullptr;
     std::uint64_t revision = 0;
     Duration ttl{}, age{};
 };
 
-// Returns the locks whose renewal is overdue according to the nodes' tables of locks.
+// Takes a key below lock/. Returns false for the key of a waiter in a queue.
+bool is_key_of_holder(std::string_view key);
+
+// Returns the locks whose renewal is overdue according to the nodes' tables of locks. A key that
+// was never renewed is left out, because its writer may rely on the TTL alone.
 std::vector<OverdueLock> overdue_locks(const Look& look);
 
 // Compares overdue locks with the store, because the nodes' tables miss some writes, such as those

@@ -48,8 +48,7 @@ void add_stored_key(StoredLocks& locks, const Value& item) {
 bool may_have_readable_locks(const Look& look) {
     return !look.leader()->vitals.value["locks"].empty() &&
            std::ranges::any_of(look.nodes, [](const NodeLook& node) {
-               return node.figures.sum("keys_expiring") > 0 ||
-                      !node.vitals.value["locks"].list().empty();
+               return node.figures.keys_expiring > 0 || !node.vitals.value["locks"].list().empty();
            });
 }
 

@@ -36,21 +36,20 @@ Value node_record(const NodeLook& node, const Looks& looks) {
     for (const Field field : {Field::term, Field::leader, Field::version, Field::cluster_name,
                               Field::uptime_ms, Field::leases, Field::page})
         record.emplace_back(to_string(field), node[field]);
-    // The figures are of the same moment as the terms.
-    const bool measured = node.figures.sum("live") > 0;
-    const auto add_index = [&](std::string_view name, const Value& in_status) {
-        record.emplace_back(name, measured
-                                      ? Value(node.figures.sum(fmt::format("raft_{}_index", name)))
-                                      : in_status);
-    };
-    add_index("durable", {});  // The status does not have this index.
+    // The status in the vitals is of the same moment as the terms.
+    const Figures& figures = node.figures;
+    record.emplace_back("durable", figures.live ? Value(figures.durable.value) : Value());
     for (const Field field : {Field::last, Field::commit, Field::applied})
-        add_index(to_string(field), node[field]);
-    if (!measured) return record;
-    for (const char* name : {"sessions", "watches", "keys_expiring", "memory_budget_bytes",
-                             "disk_free_bytes", "disk_size_bytes"})
-        record.emplace_back(name, node.figures.sum(name));
-    record.emplace_back("disk_age", node.disk_wait());
+        record.emplace_back(to_string(field),
+                            figures.live ? node.vitals.value["status"][field] : node[field]);
+    if (!figures.live) return record;
+    record.insert(record.end(), {{"sessions", figures.sessions},
+                                 {"watches", figures.watches},
+                                 {"keys_expiring", figures.keys_expiring},
+                                 {"memory_budget_bytes", figures.memory_budget_bytes},
+                                 {"disk_free_bytes", figures.disk_free_bytes},
+                                 {"disk_size_bytes", figures.disk_size_bytes},
+                                 {"disk_age", seconds_in(node.disk_wait())}});
     return record;
 }
 

@@ -23,20 +23,20 @@ Value::Map measures_of(const NodeLook& node, const Look& now, const Look* before
     measures.emplace_back("lag", commit - node[Field::applied].number());
 
     const Figures& figures = node.figures;
-    if (figures.sum("live") == 0) return measures;
-    put("memory", figures.sum("process_resident_memory_bytes"));
-    put("data",
-        figures.sum("log_bytes") + figures.sum("state_bytes") + figures.sum("value_file_bytes"));
+    if (!figures.live) return measures;
+    measures.emplace_back("memory", figures.resident_bytes);
+    measures.emplace_back("data", node[Field::log_bytes].number() + figures.state_bytes +
+                                      node[Field::value_file_bytes].number());
 
-    const Figures growth = node.load_since(before ? before->find(node.node) : nullptr);
-    if (!before || growth.empty() || now.at <= before->at) return measures;
-    const double seconds = std::chrono::duration<double>(now.at - before->at).count();
-    const double requests = growth.sum("request_duration_seconds_count");
-    put("rate", requests / seconds);
-    put("cpu", 100 * growth.sum("process_cpu_seconds_total") / seconds);
-    if (requests > 0) put("p99_ms", 1e3 * growth.quantile("request_duration_seconds", 0.99));
-    if (growth.sum("log_sync_duration_seconds_count") > 0)
-        put("sync_ms", 1e3 * growth.quantile("log_sync_duration_seconds", 0.99));
+    const Counters growth = node.since(before ? before->find(node.node) : nullptr);
+    if (growth.empty()) return measures;
+    const double seconds = seconds_in(growth.time);
+    const TimeBuckets requests = requests_without_polls(growth);
+    put("rate", static_cast<double>(count_of(requests)) / seconds);
+    put("cpu", 100 * seconds_in(growth.cpu_time) / seconds);
+    if (count_of(requests) > 0) put("p99_ms", 1e3 * seconds_in(quantile_of(requests, 0.99)));
+    if (count_of(growth.syncs) > 0)
+        put("sync_ms", 1e3 * seconds_in(quantile_of(growth.syncs, 0.99)));
     return measures;
 }
 

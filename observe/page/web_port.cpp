@@ -7,6 +7,7 @@
 #include "clients/cpp/core/endpoints.hpp"
 #include "messages/protocol/field.hpp"
 #include "node/config/port_rules.hpp"
+#include "node/figures.hpp"
 #include "node/http/http_port.hpp"
 #include "node/http/paths.hpp"
 #include "observe/page/gatherer.hpp"
@@ -23,7 +24,7 @@ std::size_t logged_in_users_max() {
 
 NodeLook look_at_self(const node::Observed& observed) {
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
-    NodeLook look{.figures = Figures(node::metrics_text(observed, vitals.get()))};
+    NodeLook look{.figures = node::figures_of(observed, vitals.get())};
     if (vitals) look.status = node::status_in(vitals.get());
     look.node = look[Field::node].number();
     return look;

@@ -2,8 +2,6 @@
 // causes: why a commit waits, and why a request was refused or slow.
 #include <fmt/format.h>
 
-#include <cmath>
-
 #include "base/reminder.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/protocol.hpp"
@@ -40,7 +38,7 @@ bool explain_disk(const Evidence& evidence, NodeId node, const Wait& wait, Chain
     const NodeLook* look = evidence.look_of(node);
     if (!look) return false;
     const Moment now(evidence.now.at);
-    const auto age = Duration(std::llround(1e6 * look->disk_wait()));
+    const Duration age = look->disk_wait();
     if (age >= kSlowFrom && wait.covered_by(now - age, now))
         return chain.end(
             "disk-hangs", now - age,
@@ -165,8 +163,8 @@ const Clue* request_in(const Evidence& evidence, NodeId node, const RequestName&
 
 // As the leader knows it.
 std::uint64_t durable_at(const NodeLook& leader, NodeId node) {
-    if (node == id_of(leader)) return std::llround(leader.figures.sum("raft_durable_index"));
-    return leader.figures.of_peer("raft_peer_match_index", node.value);
+    if (node == id_of(leader)) return leader.figures.durable.value;
+    return leader.figures.of_peer(node.value).match.value;
 }
 
 bool is_unreachable(const Evidence& evidence, NodeId node) {

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <ranges>
+#include <set>
 #include <utility>
 
 #include "base/check.hpp"
@@ -19,7 +20,9 @@
 #include "messages/trace.hpp"
 #include "observe/health/busiest.hpp"
 #include "observe/why/journal_findings.hpp"
+#include "observe/why/lock_findings.hpp"
 #include "observe/why/mismatch.hpp"
+#include "observe/why/slowness.hpp"
 
 namespace raftbus::observe {
 namespace {
@@ -32,12 +35,14 @@ constexpr std::string_view kNetworkAdvice =
 // The replies to the polls of monitors are smaller, and can be on their way in every look.
 constexpr std::uint64_t kUnreadBytesMin = 32 << 10;
 
-// Returns the leader's ID, or 0. A leader without a client port is known from its followers.
-std::uint64_t leader_id_in(const Look& look) {
+// Returns the leader's ID, or 0. A leader without a status is known from its followers, if it has
+// no client port or is among `unreachable`.
+std::uint64_t leader_id_in(const Look& look, const std::set<std::uint64_t>& unreachable = {}) {
     if (const NodeLook* leader = look.leader()) return leader->node;
     for (const NodeLook& member : look.nodes)
         for (const NodeLook& follower : look.nodes)
-            if (member.connected && follower[Field::leader].number() == member.node)
+            if ((member.connected || unreachable.contains(member.node)) &&
+                follower[Field::leader].number() == member.node)
                 return member.node;
     return 0;
 }
@@ -57,18 +62,21 @@ std::string failed_check(const NodeLook& node, std::string_view name) {
     return {};
 }
 
-std::string peer_series(const NodeLook& peer) {
-    return fmt::format(R"(peer="{}")", peer.node);
+// True if a node has heard the member between the two looks.
+bool is_heard_between(const NodeLook& member, const Look& before, const Look& after) {
+    return std::ranges::any_of(after.nodes, [&](const NodeLook& node) {
+        return node.since(before.find(node.node)).of_peer(member.node).heard > 0;
+    });
 }
 
 class Examination {
 public:
     explicit Examination(const Looks& looks)
-        : looks_(looks),
-          now_(looks.back()),
-          then_(looks.before(kLasting)),
-          leader_(now_.leader()),
-          leader_id_(leader_id_in(now_)) {
+        : looks_(looks), now_(looks.back()), then_(looks.before(kLasting)), leader_(now_.leader()) {
+        for (const NodeLook& node : now_.nodes)
+            if (!node.status && !node.connected && works_with_peers(node))
+                unreachable_.insert(node.node);
+        leader_id_ = leader_id_in(now_, unreachable_);
         for (const NodeLook& node : now_.nodes) {
             if (node.kind != "voter") continue;
             ++voters_;
@@ -89,13 +97,18 @@ public:
         majority();
         elections();
         alarms();
+        const std::optional<Finding> symptom = slowness();
         journals();
+        lock_cycle();
         for (const auto rule :
              {&E::overload, &E::lag, &E::clock, &E::clients, &E::garbage, &E::version})
             for (const NodeLook& node : now_.nodes)
                 if (node.status) (this->*rule)(node);
         options();
         for (const NodeLook& node : now_.nodes) security(node);
+        // Any other fault is a better explanation, and the service shows the symptom anyway.
+        if (symptom && std::ranges::none_of(made_.findings, &Finding::impairs))
+            made_.findings.insert(made_.findings.begin(), *symptom);
         for (const NodeLook& node : now_.nodes)
             if ((node.status || node.connected) && !node.vitals.error.empty())
                 made_.unknown.push_back(
@@ -141,6 +154,19 @@ private:
         return confirm(always(node, holds));
     }
 
+    // Takes a node that does not answer the observer.
+    bool works_with_peers(const NodeLook& node) {
+        if (const auto halves = looks_.halves(kLasting))
+            return is_heard_between(node, halves->first, halves->middle) &&
+                   is_heard_between(node, halves->middle, now_);
+        if (looks_.size() == 1)
+            made_.provisional |= std::ranges::any_of(
+                now_.nodes, [](const NodeLook& peer) { return peer.figures.live; });
+        else
+            made_.provisional |= is_heard_between(node, looks_.front(), now_);
+        return false;
+    }
+
     // The leader has sent to it all the while, and heard nothing.
     bool unheard(const NodeLook& node) {
         const auto should_answer = [&](const Look& look, const NodeLook& it) {
@@ -149,10 +175,9 @@ private:
         };
         if (!leader_ || leader_ == &node || leader_->figures.empty()) return false;
         if (!node.connected && !always(node, should_answer)) return false;
-        const Figures growth = leader_->since(start().find(leader_->node));
-        const std::string peer = peer_series(node);
-        return confirm(growth.sum("peer_heard_messages_total", peer) == 0) &&
-               growth.sum("peer_sent_messages_total", peer) > 2;
+        const node::PeerCounters traffic =
+            leader_->since(start().find(leader_->node)).of_peer(node.node);
+        return confirm(traffic.heard == 0) && traffic.sent > 2;
     }
 
     bool cut_off(const NodeLook& node) {
@@ -167,12 +192,11 @@ private:
 
     // What has become of the messages from one node to another since start().
     Delivery delivery(const NodeLook& from, const NodeLook& to) const {
-        const Figures sent = from.since(start().find(from.node));
-        const Figures heard = to.since(start().find(to.node));
+        const Counters sent = from.since(start().find(from.node));
+        const Counters heard = to.since(start().find(to.node));
         if (sent.empty() || heard.empty()) return Delivery::unknown;
-        if (heard.sum("peer_heard_messages_total", peer_series(from)) > 0) return Delivery::works;
-        return sent.sum("peer_sent_messages_total", peer_series(to)) > 0 ? Delivery::fails
-                                                                         : Delivery::unknown;
+        if (heard.of_peer(from.node).heard > 0) return Delivery::works;
+        return sent.of_peer(to.node).sent > 0 ? Delivery::fails : Delivery::unknown;
     }
 
     // Returns the end of a sentence about a node that is cut off from the leader.
@@ -201,6 +225,7 @@ private:
 
     bool works(const NodeLook& node) {
         const node::NodeHealth health = node.health();
+        if (unreachable_.contains(node.node)) return true;
         return (node.status || node.connected) && !health.removed && !health.disk_silent &&
                !health.disk_full && !cut_off(node);
     }
@@ -256,7 +281,13 @@ private:
 
     void presence(const NodeLook& node) {
         if (node.connected) return;
-        if (!node.status)
+        if (unreachable_.contains(node.node))
+            add("unreachable", node,
+                fmt::format(" works with its peers, but does not answer at {} ({}).", node.client,
+                            node.reason),
+                "Check the firewalls in front of that address, and the node's `--client`.",
+                node.reason);
+        else if (!node.status)
             absence(node);
         else if (lasts(node, [](const Look&, const NodeLook& it) { return !it.reason.empty(); }))
             add("crowded", node, fmt::format(" does not accept new clients ({}).", node.reason),
@@ -277,19 +308,40 @@ private:
     }
 
     void disk(const NodeLook& node) {
-        const Figures growth = node.since(start().find(node.node));
-        const double mean = growth.sum("log_sync_duration_seconds_sum") /
-                            std::max(growth.sum("log_sync_duration_seconds_count"), 1.0);
-        const double waited = node.disk_wait();
-        confirm(waited >= 0.02);  // The mean does not include that write yet.
         if (node.health().disk_silent)
             add("slow-disk", node, "'s disk is not responding.", kSlowDiskAdvice,
                 failed_check(node, "disk"));
-        else if (waited >= 0.5 || confirm(mean >= 0.1))
-            add("slow-disk", node,
-                fmt::format("'s disk is slow: {:.0f} ms for each write.",
-                            1e3 * std::max(mean, waited)),
-                kSlowDiskAdvice);
+    }
+
+    // Adds the findings, except those that repeat the kind and the node of an earlier one.
+    void add_new(std::vector<Finding> findings) {
+        const std::vector<Finding> present = made_.findings;
+        for (Finding& finding : findings) {
+            const auto is_alike = [&](const Finding& other) {
+                return other.kind == finding.kind && other.node == finding.node;
+            };
+            if (std::ranges::none_of(present, is_alike))
+                (finding.ago ? made_.recent : made_.findings).push_back(std::move(finding));
+        }
+    }
+
+    // Adds the slow stages. Returns a symptom of the clients that none of them explains.
+    std::optional<Finding> slowness() {
+        std::set<std::uint64_t> cut_off_nodes;
+        for (const NodeLook& node : now_.nodes)
+            if (cut_off(node)) cut_off_nodes.insert(node.node);
+        Slowness found = slowness_of(looks_, cut_off_nodes);
+        made_.service = std::move(found.service);
+        made_.provisional |= found.provisional;
+        add_new(std::move(found.stages));
+        return found.symptom;
+    }
+
+    void lock_cycle() {
+        const std::optional<Finding> cycle = lock_cycle_finding(now_);
+        if (!cycle) return;
+        const std::optional<Finding> earlier = lock_cycle_finding(start());
+        if (confirm(earlier && earlier->text == cycle->text)) made_.findings.push_back(*cycle);
     }
 
     // A finding from the present state of a node replaces the one of its kind from the journal.
@@ -299,14 +351,7 @@ private:
             if (!node.figures.empty() && !looks_.journals.witnesses.contains(id_of(node)))
                 made_.unknown.push_back(
                     fmt::format("The journal of {} is unavailable.", node.name()));
-        const std::vector<Finding> present = made_.findings;
-        for (Finding& finding : journal_findings({looks_.journals, {}, now_})) {
-            const auto is_alike = [&](const Finding& other) {
-                return other.kind == finding.kind && other.node == finding.node;
-            };
-            if (std::ranges::none_of(present, is_alike))
-                (finding.ago ? made_.recent : made_.findings).push_back(std::move(finding));
-        }
+        add_new(journal_findings({looks_.journals, start(), now_}));
     }
 
     void overload(const NodeLook& node) {
@@ -344,14 +389,12 @@ private:
             return;
         const auto unanswered_since = [&](const Look& look) {
             if (look.at >= then_->at) return false;
-            const Figures early = then_->find(node.node)->since(look.find(node.node));
-            const Figures all = node.since(look.find(node.node));
+            const Counters early = then_->find(node.node)->since(look.find(node.node));
+            const Counters all = node.since(look.find(node.node));
             const auto was_asked = [&](const NodeLook& peer) {
-                const std::string label = peer_series(peer);
-                return peer.status && look.find(peer.node) &&
-                       early.sum("peer_sent_messages_total", label) > 0;
+                return peer.status && look.find(peer.node) && early.of_peer(peer.node).sent > 0;
             };
-            return !all.empty() && all.sum("peer_heard_messages_total") == 0 &&
+            return !all.empty() && std::ranges::none_of(all.peers, &node::PeerCounters::heard) &&
                    std::ranges::any_of(now_.nodes, was_asked);
         };
         if (std::ranges::any_of(looks_, unanswered_since))
@@ -435,14 +478,13 @@ private:
         const std::uint64_t applied = node[Field::applied].number();
         const std::uint64_t commit = std::max(applied + node[Field::behind].number(),
                                               leader_ ? (*leader_)[Field::commit].number() : 0);
-        const double size = node.figures.sum("snapshot_size_bytes");
+        const std::uint64_t size = node.figures.snapshot_bytes;
         add("lagging", node,
             fmt::format(", a {}, lags behind: it has applied {} of {} entries{}.", node.kind,
                         applied, commit,
-                        size > 0
-                            ? fmt::format(", and has received {:.0f} % of a snapshot",
-                                          100 * node.figures.sum("snapshot_received_bytes") / size)
-                            : ""),
+                        size > 0 ? fmt::format(", and has received {} % of a snapshot",
+                                               100 * node.figures.snapshot_received_bytes / size)
+                                 : ""),
             "The node catches up if its disk and network are fast enough: `raftbus top --node "
             "{}`.");
     }
@@ -470,22 +512,21 @@ private:
             "On that machine, find the connection with a large Send-Q in `ss -tnp`, and restart "
             "that client.";
         const std::uint64_t unread = node[Field::unread_bytes].number();
-        double dropped = -1;
-        if (unread >= kUnreadBytesMin && lasts(node, [&](const Look&, const NodeLook& it) {
-                return it[Field::unread_bytes].number() == unread;
-            }))
-            add("slow-client", node,
-                fmt::format(" has a client that is not reading: {} of replies are waiting.",
-                            bytes_text(unread)),
-                kAdvice);
-        else if (lasts(node, [&](const Look&, const NodeLook& it) {
-                     const double before =
-                         std::exchange(dropped, it.figures.sum("replies_dropped_total"));
-                     return dropped > before;
-                 }))
-            add("slow-client", node,
-                " keeps dropping replies because clients are not reading or have disconnected.",
-                kAdvice);
+        std::optional<std::uint64_t> dropped;
+        const auto stays_unread = [&](const Look&, const NodeLook& it) {
+            return it[Field::unread_bytes].number() == unread;
+        };
+        const auto drops_more = [&](const Look&, const NodeLook& it) {
+            const auto before = std::exchange(dropped, it.figures.counters.replies_dropped);
+            return dropped > before;
+        };
+        std::string text;
+        if (unread >= kUnreadBytesMin && lasts(node, stays_unread))
+            text = fmt::format(" has a client that is not reading: {} of replies are waiting.",
+                               bytes_text(unread));
+        else if (lasts(node, drops_more))
+            text = " keeps dropping replies because clients are not reading or have disconnected.";
+        if (!text.empty()) add("slow-client", node, text, kAdvice).concern = Concern::application;
     }
 
     void garbage(const NodeLook& node) {
@@ -557,19 +598,22 @@ private:
                 add("insecure", node, fmt::format(" {}.", text),
                     "See docs/operations/security.md, or docs/etcd/tls.md for `raftbus etcd`.",
                     std::string(text));
-            finding.impairs = false;
+            finding.concern = Concern::security;
         }
     }
 
     void conclude() {
-        const auto gravest = std::ranges::find(made_.findings, true, &Finding::impairs);
+        std::ranges::stable_partition(made_.findings, &Finding::impairs);
+        const auto gravest = std::ranges::find_if(made_.findings, &Finding::impairs);
         if (gravest == made_.findings.end())
             conclude_without_faults();
         else
             conclude_with(*gravest);
         for (std::vector<Finding>* findings : {&made_.findings, &made_.recent})
             for (Finding& finding : *findings)
-                if (finding.node == 0)
+                if (finding.concern == Concern::application)
+                    finding.text = "In an application: " + finding.text;
+                else if (!finding.text.starts_with(fmt::format("n{}", finding.node)))
                     finding.text[0] = static_cast<char>(std::toupper(finding.text[0]));
     }
 
@@ -600,9 +644,10 @@ private:
 
     const Looks& looks_;
     const Look& now_;
-    const Look* const then_;         // kLasting ago, or null
-    const NodeLook* const leader_;   // or null
-    const std::uint64_t leader_id_;  // or 0; it is also known for a leader without a status
+    const Look* const then_;               // kLasting ago, or null
+    const NodeLook* const leader_;         // or null
+    std::set<std::uint64_t> unreachable_;  // These nodes work, but do not answer the observer.
+    std::uint64_t leader_id_ = 0;          // or 0; it is also known for a leader without a status
     std::size_t voters_ = 0, working_ = 0;
     Diagnosis made_;
 };
@@ -627,11 +672,10 @@ Value Diagnosis::record() const {
         }
         return records;
     };
-    return Value::Map{{"state", state},
-                      {"sentence", sentence},
-                      {"findings", records_of(findings)},
-                      {"recent", records_of(recent)},
-                      {"unknown", std::ranges::to<Value::List>(unknown)}};
+    return Value::Map{
+        {"service", service.record()},  {"state", state},
+        {"sentence", sentence},         {"findings", records_of(findings)},
+        {"recent", records_of(recent)}, {"unknown", std::ranges::to<Value::List>(unknown)}};
 }
 
 std::string busiest_client_text(const Look& look) {

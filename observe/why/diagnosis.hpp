@@ -6,15 +6,14 @@
 
 #include "observe/health/look.hpp"
 #include "observe/why/finding.hpp"
+#include "observe/why/service.hpp"
 
 namespace raftbus::observe {
-
-// What a busy cluster shows for a moment is a fault only if it lasts this long.
-inline constexpr Duration kLasting = std::chrono::milliseconds(1400);
 
 // `raftbus trace why`, `status`, `top` and the web UI all show this list, and judge nothing
 // themselves.
 struct Diagnosis {
+    Service service;         // What the clients have got between the last looks.
     std::string_view state;  // "healthy"; "impaired": it serves; "down": it takes no writes
     std::string headline;    // The state as a sentence.
     std::string sentence;    // The state with the gravest finding, if that impairs the cluster.

@@ -71,6 +71,8 @@ std::string recent_summary(const Value& record) {
 
 std::string diagnosis_text(const Value& record) {
     std::string text = with_control_escapes(record["sentence"].text()) + "\n";
+    if (const std::string_view service = record["service"]["text"].text(); !service.empty())
+        text += escaped(service) + "\n";
     for (const std::string_view list : {"findings", "recent"})
         for (const std::string& line : finding_lines(record[list], SIZE_MAX, SIZE_MAX).lines)
             text += line + "\n";

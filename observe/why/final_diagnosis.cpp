@@ -12,6 +12,16 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kRefreshPatience = 1s;
+constexpr Duration kServiceWatchedFor = 1s;
+
+// One round of heartbeats shows that an idle cluster is fast. A slow round is repeated.
+bool needs_heartbeats(const Diagnosis& diagnosis, const Looks& looks) {
+    const Service& service = diagnosis.service;
+    const NodeLook* leader = looks.back().leader();
+    return service.is_known && service.is_idle() && diagnosis.state != "down" && leader &&
+           looks.back().at - looks.front().at >= kServiceWatchedFor / 4 &&
+           (count_of(service.heartbeats) == 0 || service.is_slow_throughout());
+}
 
 void refresh_statuses(blocking::Client& client, Look& look) {
     std::vector<std::string> endpoints;
@@ -35,11 +45,10 @@ void refresh_figures(const blocking::Client& client, Look& look) {
     std::vector<blocking::NodeView> measured;
     for (const NodeLook& node : look.nodes)
         if (!node.figures.empty()) measured.push_back(static_cast<const blocking::NodeView&>(node));
-    const auto answers = ask_nodes(client, measured, {{"ask", "vitals"}}, kRefreshPatience);
+    const auto answers = ask_nodes(client, measured, question_for_vitals(), kRefreshPatience);
     for (NodeLook& node : look.nodes) {
         if (!answers.contains(node.node)) continue;
-        node.vitals = answers.at(node.node);
-        node.figures = Figures(node.vitals.value["metrics"].text());
+        node.set_vitals(answers.at(node.node));
         if (!node.reason.empty() && !node.vitals.value["status"].empty())
             node.status = node.vitals.value["status"];
     }
@@ -47,9 +56,13 @@ void refresh_figures(const blocking::Client& client, Look& look) {
 
 }  // namespace
 
-Diagnosis final_diagnosis(blocking::Client& client, Looks looks) {
+Diagnosis final_diagnosis(blocking::Client& client, Looks looks, Watch watch) {
+    const Duration end = looks.back().at + (watch == Watch::service ? kServiceWatchedFor : 0s);
     for (Duration pause = 50ms;; pause = std::min<Duration>(2 * pause, 250ms)) {
-        if (Diagnosis diagnosis = diagnose(looks); !diagnosis.provisional) return diagnosis;
+        Diagnosis diagnosis = diagnose(looks);
+        if (!diagnosis.provisional && looks.back().at >= end) return diagnosis;
+        if (watch == Watch::service && needs_heartbeats(diagnosis, looks))
+            client.ask_each({looks.back().leader()->client}, client::Heartbeat{}, kRefreshPatience);
         std::this_thread::sleep_for(pause);
         Look look = looks.back();
         look.at = steady_now().time_since_epoch();

@@ -12,6 +12,12 @@ namespace raftbus::observe {
 // A problem that has ended is reported for this long.
 inline constexpr std::chrono::minutes kRecent(5);
 
+// What a busy cluster shows for a moment is a fault only if it lasts this long.
+inline constexpr Duration kLasting = std::chrono::milliseconds(1400);
+
+// The cluster is healthy unless a problem of the kind `cluster` persists.
+enum class Concern : std::uint8_t { cluster, security, application };
+
 struct Finding {
     std::string_view kind;   // "slow-disk"; findings.md lists the kinds.
     std::uint64_t node = 0;  // 0: the whole cluster
@@ -21,7 +27,9 @@ struct Finding {
     std::string advice;
     std::string label = {};            // A shorter form of `text` for a table, or empty.
     std::optional<Duration> ago = {};  // When the problem was last seen; nullopt if it persists.
-    bool impairs = true;               // False if the cluster is healthy despite the finding.
+    Concern concern = Concern::cluster;
+
+    bool impairs() const { return concern == Concern::cluster; }
 };
 
 inline constexpr std::string_view kSlowDiskAdvice =

@@ -2,7 +2,6 @@
 #include "observe/why/journal_findings.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -10,15 +9,12 @@
 
 #include "base/program/display.hpp"
 #include "base/reminder.hpp"
-#include "clients/cpp/core/lock_layout.hpp"
 #include "messages/protocol/errors.hpp"
 #include "messages/protocol/op_kinds.hpp"
 #include "messages/text.hpp"
-#include "messages/trace.hpp"
-#include "node/trace_file.hpp"
 #include "observe/health/look.hpp"
-#include "observe/health/stale_locks.hpp"
 #include "observe/why/chain.hpp"
+#include "observe/why/lock_findings.hpp"
 
 namespace raftbus::observe {
 namespace {
@@ -74,11 +70,15 @@ public:
         pauses();
         restarts();
         slow_disks();
+        logged_errors();
+        const std::size_t of_nodes = findings_.size();
         floods();
         large_scans();
         dropped_watches();
-        locks();
+        findings_.append_range(stale_lock_findings(evidence_.now, evidence_));
         hot_keys();
+        for (Finding& finding : findings_ | std::views::drop(of_nodes))
+            finding.concern = Concern::application;
         slow_requests();
         refusals();
         return std::move(findings_);
@@ -140,6 +140,13 @@ private:
     // Until a node knows its first leader, its requests wait or fail as a matter of course.
     bool has_started(NodeId node, Moment at) const {
         return evidence_.last(node, {Incident::elected, Incident::follows}, at) != nullptr;
+    }
+
+    bool has_fast_syncs(NodeId node) const {
+        const NodeLook* look = evidence_.look_of(node);
+        const TimeBuckets syncs =
+            look ? look->since(evidence_.before.find(look->node)).syncs : TimeBuckets();
+        return count_of(syncs) > 0 && mean_of(syncs) < kSlowFrom;
     }
 
     // ---- nodes
@@ -209,9 +216,31 @@ private:
         for (const IncidentSeries& series : series_of(Incident::slow_disk, by_node)) {
             const Clue& syncs = *series[0];
             Finding& finding = add_recurring("slow-disk", series, {}, std::string(kSlowDiskAdvice));
-            finding.text = fmt::format("{}'s disk {} slow: {} for each write.", by_node(syncs),
+            if (has_fast_syncs(syncs.node)) finding.ago = now_ - syncs.at;
+            finding.text = fmt::format("{}'s disk {} slow: {} for a sync.", by_node(syncs),
                                        finding.ago ? "was" : "is", lasting_text(syncs.took));
         }
+    }
+
+    // An error persists while its next repetition is not overdue. A task that fails pauses for up
+    // to twice as long each time.
+    void logged_errors() {
+        for (const NodeLook& node : evidence_.now.nodes)
+            for (const node::LoggedError& error : std::views::reverse(node.figures.errors)) {
+                const bool persists = error.count > 1 && error.pause < 3 * kRecent &&
+                                      error.ago < std::max(kRecursWithin, 2 * error.pause);
+                if (!persists && error.ago > kRecent) continue;
+                findings_.push_back(
+                    {.kind = "error",
+                     .node = node.node,
+                     .text = fmt::format(
+                         "{} has logged an error{}{}.", node.name(),
+                         error.count > 1 ? fmt::format(" {} times", error.count) : "",
+                         evidence_.hides_keys ? "" : ": " + with_control_escapes(error.text)),
+                     .advice = "The node's server log has the context.",
+                     .label = "errors in its server log",
+                     .ago = persists ? std::nullopt : std::optional(error.ago)});
+            }
     }
 
     // ---- clients
@@ -252,29 +281,6 @@ private:
         }
     }
 
-    void locks() {
-        const std::size_t findings_end = findings_.size() + kSeriesMax;
-        for (const OverdueLock& lock : overdue_locks(evidence_.now))
-            if (evidence_.stale_locks.contains(lock.revision) && findings_.size() < findings_end)
-                add_stale_lock(*lock.write, lock.ttl, lock.age);
-    }
-
-    void add_stale_lock(const Value& write, Duration ttl, Duration age) {
-        const std::string_view key = write["lock"].text();
-        const std::string_view lock = key.substr(0, key.find(LockKeys::kQueueInfix));
-        const bool has_expired = age >= ttl;
-        const std::string fate = has_expired
-                                     ? "did not renew it, so it expired"
-                                     : fmt::format("has not renewed it for {}, so it expires in {}",
-                                                   lasting_text(age), lasting_text(ttl - age));
-        findings_.push_back(
-            {.kind = "stale-lock",
-             .text = fmt::format("the holder of {} {}. The last write came {}.", escaped(lock),
-                                 fate, fmt::join(words_of(node::sender_in(write)), " ")),
-             .advice = "Find out why that client hangs or has ended. `raftbus top` lists waiters.",
-             .ago = has_expired ? std::optional(age - ttl) : std::nullopt});
-    }
-
     void hot_keys() {
         const Subject by_key = [](const Clue& clue) { return clue.keys; };
         for (const IncidentSeries& series : newest_series_of(Incident::hot_key, by_key)) {
@@ -308,7 +314,6 @@ private:
     // Reports the last refusal of each code and reason. A node that starts or stops refuses
     // requests as a matter of course.
     void refusals() {
-        constexpr std::size_t kMessageColumns = 140;
         const Subject by_error = [](const Clue& clue) {
             return fmt::format("{} {}", clue.code, to_string(clue.reason));
         };
@@ -320,9 +325,8 @@ private:
              newest_series_of(Incident::refused, by_error, is_unusual)) {
             const Clue& refusal = *series[0];
             const std::string cause = because_of(why_refused(evidence_, refusal));
-            const std::string error = cause.empty() && !evidence_.hides_keys
-                                          ? shortened(refusal.text, kMessageColumns)
-                                          : refusal.code + cause;
+            const std::string error =
+                cause.empty() && !evidence_.hides_keys ? refusal.text : refusal.code + cause;
             add("refused", refusal,
                 fmt::format(
                     "{} refused a request{} {}: {}{}.", by_node(refusal),

@@ -154,7 +154,7 @@ includes() {
     grep -rlE 'std::(jthread|thread\b[^:]|async|mutex|shared_mutex|condition_variable|counting_semaphore)' "${layers[@]}" --exclude-dir=cpp |
         only bus/workers/job_runner.hpp base/os/{inbox.hpp,memory_limit.cpp,resolver.cpp,strand.hpp,task_threads.hpp,thread_limit.?pp} bus/client_port/receive_hook.cpp \
             bus/client_port/local_clients.hpp etcd/{relay/relay.hpp,member/peer_survey.?pp} \
-            storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/http/metrics.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
+            storage/values/{files.hpp,posix_value_disk.cpp} bus/recent_marks.hpp bus/metrics/{client_sockets,journal,vitals}.hpp node/host/usage.cpp observe/page/{login,sampler}.?pp node/backup/scheduler.?pp \
             storage/disk/posix_{disk.cpp,reserve.hpp} cli/sim/seeds.cpp node/{black_box.hpp,host/{data_watch,log_writer}.?pp,inspector.?pp,instance.cpp,logger.cpp,value_recording.?pp} \
             bus/metrics/load_meter.hpp observe/page/{calls,faults,feed,gatherer,site,trends}.hpp cli/running/demo.cpp library/{private_logging.cpp,embedded/{exit_hook.cpp,late_callbacks.hpp,running_node.?pp}} node/machine/call_watch.?pp
 }

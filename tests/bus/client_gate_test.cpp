@@ -7,6 +7,7 @@
 
 #include <fstream>
 
+#include "base/os/control_group.hpp"
 #include "base/os/memory_limit.hpp"
 #include "bus/client_port/connection_count.hpp"
 #include "bus/open_files.hpp"
@@ -212,6 +213,21 @@ TEST(MemoryLimit, IsTheLeastOfTheControlGroupAndItsAncestors) {
     write("/proc/self/cgroup", "4:memory:/hidden/by/a/container");
     write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "3000");
     EXPECT_EQ(memory_limit(root.path()), 3'000u);
+}
+
+TEST(ControlGroup, ThrottlingIsReadInBothVersions) {
+    const TempDirectory root;
+    const auto write = [&](const std::string& name, const char* text) {
+        const std::filesystem::path path = root.path() + name;
+        std::filesystem::create_directories(path.parent_path());
+        std::ofstream(path) << text << '\n';
+    };
+    write("/proc/self/cgroup", "0::/slice/node");
+    write("/sys/fs/cgroup/slice/cpu.stat", "usage_usec 9\nthrottled_usec 700");
+    EXPECT_EQ(throttled_time(root.path()), Duration(700));
+    write("/proc/self/cgroup", "3:cpuset:/other\n2:cpu,cpuacct:/node");
+    write("/sys/fs/cgroup/cpu,cpuacct/node/cpu.stat", "nr_throttled 3\nthrottled_time 5000");
+    EXPECT_EQ(throttled_time(root.path()), Duration(5));
 }
 
 TEST(OpenFiles, ClientsGetWhatIsLeft) {

@@ -131,6 +131,19 @@ TEST(LockHolders, ARetryDoesNotReplaceALaterHolder) {
     EXPECT_TRUE(locks.recent(kStart + 10s + LockHolders::kKeptAfterTtl).empty());
 }
 
+TEST(LockHolders, ARenewalThatHasLapsedOutlastsTheTakeover) {
+    LockHolders locks;
+    locks.add({"first", "", "lock/a", 5, 10'000}, kStart);
+    EXPECT_FALSE(locks.recent(kStart).at("lock/a").renewed);
+    locks.add({"first", "", "lock/a", 6, 10'000}, kStart + 3s);
+    EXPECT_TRUE(locks.recent(kStart + 3s).at("lock/a").renewed);
+    locks.add({"second", "", "lock/a", 8, 10'000}, kStart + 13s);
+    EXPECT_FALSE(locks.recent(kStart + 13s).at("lock/a").renewed);
+    ASSERT_EQ(locks.lapsed(kStart + 13s).size(), 1U);
+    EXPECT_EQ(locks.lapsed(kStart + 13s).front().second.revision, 6U);
+    EXPECT_TRUE(locks.lapsed(kStart + 13s + LockHolders::kKeptAfterTtl).empty());
+}
+
 TEST(LockHolders, AFullTableMakesRoomOnlyFromLocksThatAreNotHeld) {
     LockHolders locks;
     for (std::size_t i = 0; i < LockHolders::kLocksMax; ++i)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MPL-2.0
 #include "observe/why/diagnosis.hpp"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "base/program/json.hpp"
@@ -21,8 +20,8 @@ Look three(Duration at, int commit, const Value::Map& of_n3 = {}) {
                                      {"term", 2},
                                      {"commit", commit},
                                      {"applied", commit}});
-        look.nodes.push_back(
-            {{.node = node, .kind = "voter", .status = status}, Figures("raftbus_live 1")});
+        look.nodes.push_back({{.node = node, .kind = "voter", .status = status},
+                              {.counters = {.time = at + 1h}, .live = true}});
     }
     return look;
 }
@@ -46,17 +45,11 @@ TEST(Diagnosis, AnOldLeaderIsCutOffOnlyIfThatLasts) {
 }
 
 // n1 and n3 have each sent ten messages to the other, and have heard this many.
-std::string cut_between_n1_and_n3(int heard_by_n1, int heard_by_n3) {
+std::string cut_between_n1_and_n3(std::uint64_t heard_by_n1, std::uint64_t heard_by_n3) {
     const Value::Map leaderless{{"leader", 0}};
     std::deque<Look> looks{three(0s, 1, leaderless), three(2s, 1, leaderless)};
-    const auto traffic = [](int peer, int heard) {
-        return Figures(
-            fmt::format("live 1\npeer_sent_messages_total{{peer=\"{0}\"}} 10\n"
-                        "peer_heard_messages_total{{peer=\"{0}\"}} {1}",
-                        peer, heard));
-    };
-    looks[1].nodes[0].figures = traffic(3, heard_by_n1);
-    looks[1].nodes[2].figures = traffic(1, heard_by_n3);
+    looks[1].nodes[0].figures.counters.peers = {{NodeId(3), 10, heard_by_n1}};
+    looks[1].nodes[2].figures.counters.peers = {{NodeId(1), 10, heard_by_n3}};
     const std::string text = diagnose({std::move(looks)}).findings.at(0).text;
     return text.substr(text.find(": ") + 2);
 }
@@ -129,16 +122,6 @@ TEST(Diagnosis, TheObserversClockDoesNotCount) {
     EXPECT_EQ(kinds({look}), "");
     look.nodes[1].vitals.clock_ahead = 0s;
     EXPECT_EQ(kinds({look}), "clock2 ");
-}
-
-TEST(Figures, QuantilesAreOfWhatHasGrown) {
-    Figures growth;
-    growth.add_growth(
-        Figures("t_bucket{le=\"1\"} 90\nt_bucket{le=\"2\"} 90\nt_bucket{le=\"+Inf\"} 90"),
-        Figures("t_bucket{le=\"1\"} 90\nt_bucket{le=\"2\"} 98\nt_bucket{le=\"+Inf\"} 100"));
-    EXPECT_DOUBLE_EQ(growth.quantile("t", 0.4), 1.5);
-    EXPECT_DOUBLE_EQ(growth.quantile("t", 0.99), 2);
-    EXPECT_DOUBLE_EQ(growth.quantile("other", 0.5), 0);
 }
 
 TEST(Json, DepthAndNumbersHaveLimits) {

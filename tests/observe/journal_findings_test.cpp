@@ -45,7 +45,8 @@ protected:
     void write_lock(int node, int ago_ms, int revision, int ttl_ms, int complete_ms = 60'000) {
         const Value::Map write{{"lock", "lock/a"},        {"revision", revision},
                                {"released", ttl_ms == 0}, {"ttl_ms", ttl_ms},
-                               {"ago_ms", ago_ms},        {"client", "app:1"}};
+                               {"ago_ms", ago_ms},        {"client", "app:1"},
+                               {"renewed", renewed}};
         looks.back().nodes.at(node - 1).vitals.value =
             Value::Map{{"locks", Value::List{write}}, {"locks_complete_ms", complete_ms}};
         looks.journals.stale_locks.insert(revision);
@@ -63,6 +64,7 @@ protected:
     std::string text() const { return diagnosis_text(diagnose(looks).record()); }
 
     Looks looks;
+    bool renewed = true;  // The writes to locks are renewals.
 };
 
 #define EXPECT_TEXT(part) EXPECT_TRUE(text().contains(part)) << text()
@@ -89,6 +91,16 @@ TEST_F(JournalFindings, AProblemPersistsWhileItRecursAndIsForgottenInTheEnd) {
     EXPECT_TEXT("The cluster is available, but n2's disk is slow: 70 ms");
     looks.journals.read_at += 10s;
     EXPECT_TEXT("- 12 s ago: n2's disk was slow");
+}
+
+TEST_F(JournalFindings, ADiskIsNoLongerSlowOnceItsSyncsAreFast) {
+    for (const Duration ago : {3s, 2s}) note(ago, 2, {.kind = Incident::slow_disk, .took = 70ms});
+    looks.back().nodes[1].figures = {.counters = {.time = 1s}, .live = true};
+    Look later = looks.back();
+    later.nodes[1].figures.counters.time = 2s;
+    later.nodes[1].figures.counters.syncs.add(1ms);
+    looks.add(std::move(later));
+    EXPECT_EQ(kinds(), "| slow-disk");
 }
 
 TEST_F(JournalFindings, AFrozenLeaderIsTheCauseOfASlowRequest) {
@@ -152,9 +164,45 @@ TEST_F(JournalFindings, ALockIsStaleOnceItsRenewalIsOverdue) {
     EXPECT_EQ(kinds(), "|");
     write_lock(1, 6'000, 5, 10'000);
     EXPECT_TEXT("holder of lock/a has not renewed it for 6 s, so it expires in 4 s");
-    EXPECT_TEXT("The last write came from app:1.");
+    EXPECT_TEXT("The last renewal came from app:1.");
     write_lock(1, 11'000, 5, 10'000);
     EXPECT_EQ(kinds(), "| stale-lock");
+}
+
+TEST_F(JournalFindings, AStaleLockIsTheApplicationsProblem) {
+    write_lock(1, 6'000, 5, 10'000);
+    EXPECT_TEXT("- In an application: the holder of lock/a");
+    EXPECT_EQ(diagnose(looks).state, "healthy");
+}
+
+TEST_F(JournalFindings, AKeyThatWasNeverRenewedIsNoStaleLock) {
+    renewed = false;
+    write_lock(1, 6'000, 5, 10'000);
+    EXPECT_EQ(kinds(), "|");
+}
+
+TEST_F(JournalFindings, ALockThatHasExpiredIsReportedAfterATakeoverAtAnotherNode) {
+    write_lock(1, 11'000, 5, 10'000);
+    write_lock(2, 500, 6, 10'000);
+    EXPECT_EQ(kinds(), "| stale-lock");
+}
+
+TEST_F(JournalFindings, ALoggedErrorPersistsUntilItsRepetitionIsOverdue) {
+    std::vector<node::LoggedError>& errors = looks.back().nodes[1].figures.errors;
+    errors = {{.text = "the backup failed", .ago = 1s, .count = 1}};
+    EXPECT_EQ(kinds(), "| error");
+    errors = {{.text = "the backup failed", .ago = 9min, .pause = 10min, .count = 7}};
+    EXPECT_TEXT("is available, but n2 has logged an error 7 times: the backup failed.");
+    looks.journals.hides_keys = true;
+    EXPECT_FALSE(text().contains("backup"));
+    errors[0].ago = 21min;
+    EXPECT_EQ(kinds(), "|");
+}
+
+TEST_F(JournalFindings, ALongMessageKeepsItsRemedy) {
+    const std::string message = std::string(300, 'x') + "; raise the quota";
+    note(1s, 1, {.kind = Incident::refused, .code = "QUOTA_EXCEEDED"}, message);
+    EXPECT_TEXT(message);
 }
 
 TEST_F(JournalFindings, ALockIsNotStaleUnlessTheStoreConfirmsIt) {

@@ -13,9 +13,8 @@ using namespace std::chrono_literals;
 // The node has served five requests per second since its start.
 void add(Trends& trends, std::chrono::seconds at, std::uint64_t uptime_s, bool metrics = true) {
     NodeLook node{{.node = 1, .status = Value::Map{{"uptime_ms", 1000 * uptime_s}}}};
-    if (metrics)
-        node.figures = Figures("live 1\nrequest_duration_seconds_count{op=\"GET\"} " +
-                               std::to_string(5 * uptime_s));
+    const RequestTimes gets{"GET", "OK", {.counts = {5 * uptime_s}}};
+    if (metrics) node.figures = {.counters = {.time = at + 1h, .requests = {gets}}, .live = true};
     trends.add(WallTime(at.count()), {.at = at, .nodes = {node}});
 }
 

@@ -13,10 +13,13 @@ constexpr std::size_t kReservedMax = 64 << 10;
 // A client that has this many requests in flight has caused their delay itself.
 constexpr std::uint64_t kFloodFrom = 2'000;
 
-void note_refusal(Context& context, Incident incident, const std::string& message) {
-    constexpr std::size_t kMessageMax = 500;  // it may quote the request
+// A long message quotes the request, and ends with the remedy, so it loses its middle.
+void note_refusal(Context& context, Incident incident, std::string message) {
+    constexpr std::size_t kKeptAtEachEnd = 400;
+    if (message.size() > 2 * kKeptAtEachEnd)
+        message.replace(kKeptAtEachEnd, message.size() - 2 * kKeptAtEachEnd, " ... ");
     incident.kind = Incident::refused;
-    context.note(incident, incident.code + ": " + message.substr(0, kMessageMax));
+    context.note(incident, incident.code + ": " + message);
 }
 
 }  // namespace

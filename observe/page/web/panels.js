@@ -5,11 +5,12 @@
  * @param {Diagnosis} diagnosis
  * @param {{prefix?: string, advises?: boolean, nodes?: NodeState[]}} options
  */
-function drawVerdict({ state, sentence, findings = [], recent = [], unknown = [] }, { prefix = "", advises = true, nodes = [] } = {}) {
+function drawVerdict({ state, sentence, service, findings = [], recent = [], unknown = [] }, { prefix = "", advises = true, nodes = [] } = {}) {
   // Without an address, a command might reach another cluster.
   const address = (nodes.find(node => node.role === "leader") ?? nodes.find(node => node.role !== "down"))?.client?.replace("tcp://", "");
   const addressed = text => address ? text.replace(/`raftbus (?!re)[^`]*/g, command => `${command} -e ${address}`) : text;
   $("verdict").className = state;
+  show("service", service?.text ?? "");
   show("sentence", ...withCode(prefix + sentence));
   show("findings",
     ...findings.map(({ kind, text, advice }) => html("li", { "data-kind": kind }, html("b", {}, text), " ", ...advises ? withCode(addressed(advice)) : [])),

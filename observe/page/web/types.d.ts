@@ -45,6 +45,7 @@ interface Sample {
 interface Diagnosis {
   state: string;
   sentence: string;
+  service?: { text: string } | null;
   findings?: { kind: string; node: number; text: string; advice: string }[];
   recent?: { kind: string; node: number; text: string; advice: string; ago_ms: number }[];
   unknown?: string[];

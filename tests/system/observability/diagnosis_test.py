@@ -163,7 +163,7 @@ class Diagnosis(unittest.TestCase):
         table = (ROOT / "observe/why/findings.md").read_text()
         kinds = re.findall(r"`([a-z-]+)`", " ".join(re.findall(r"(?m)^\|([^|]*)", table)))
         tests = "".join((ROOT / "tests/system/observability" / name).read_text()
-                        for name in ("diagnosis_test.py", "trace_faults_test.py"))
+                        for name in ("diagnosis_test.py", "trace_faults_test.py", "slow_stages.py", "slow_stages_test.py"))
         self.assertGreater(len(kinds), 25)
         self.assertEqual([kind for kind in kinds if f'"{kind}"' not in tests], [])
 

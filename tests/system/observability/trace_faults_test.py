@@ -36,7 +36,7 @@ FAULTS = (
     ("refused_permission", "refused", rf"for price {ADDRESS}.* user=shop.* UNAUTHORIZED: .*write price"),
     ("slow_request", "slow-request", rf"n1 took \d+ s for a SET of late {ADDRESS}.* because a sync of the disk of n1"),
     ("hot_key", "hot-key", rf"compete for the key counter: \d+ of \d+ writes failed .*{ADDRESS}"),
-    ("frozen_lock_holder", "stale-lock", rf"holder of lock/nightly (has|did) not renew.* {ADDRESS}"),
+    ("frozen_lock_holder", "stale-lock", rf"holder of lock/nightly (has not renewed|stopped renewing).* {ADDRESS}"),
     ("unread_watch", "dropped-watch", rf"n1 ended a watch of feed/\* {ADDRESS}.* did not read"),
     ("huge_scan", "large-scan", rf"n1 has answered large scans of big/\* {ADDRESS}"),
     ("flood", "flood", rf"n1 has had a flood {ADDRESS}.* \d+ requests in flight"),
@@ -128,7 +128,13 @@ class Faults(unittest.TestCase):
         holder = self.repairs.enter_context(subprocess.Popen([PROGRAM, "lock", "nightly", "--ttl", "3s", "--", "cat"],
                                                              stdin=subprocess.PIPE, stderr=subprocess.DEVNULL))
         self.repairs.callback(holder.kill)
-        eventually(lambda: self.ask("GET", key="lock/nightly").get("value"), "the lock is held")
+        revisions: set[int] = set()
+
+        def is_renewed() -> bool:
+            if (lock := self.ask("GET", key="lock/nightly")).get("value"):
+                revisions.add(lock["revision"])
+            return len(revisions) > 2
+        eventually(is_renewed, "the lock is renewed")
         holder.send_signal(signal.SIGSTOP)
 
     def unread_watch(self) -> Step:
@@ -253,7 +259,7 @@ class Faults(unittest.TestCase):
                 screens.append(self.screen("trace why"))
         self.assertEqual(bench.returncode, 0)
         for screen in *screens, self.screen("why"):
-            self.assertRegex(screen, r"^The cluster is healthy: [^.]*\. No node has noted a problem")
+            self.assertRegex(screen, r"^(Writes|Reads|No write).* The cluster is healthy: [^.]*\.( The busiest.*)?$")
         self.assertRegex(" ".join(screens), rf"The busiest client sends [\d,]+ requests per second {ADDRESS}")
 
     def serve_page(self) -> str:
