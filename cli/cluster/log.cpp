@@ -138,11 +138,12 @@ Exit run_all(Session& session) {
     }
     const std::uint64_t differing = print_side_by_side(session.output, logs);
     if (model.gave_up) session.output.note(note_on_folded_rows(window, model, *longest.status));
-    session.output.note(differing == 0
-                            ? "the logs agree wherever they overlap"
-                            : fmt::format("{} entries differ (marked !): they are not committed, "
-                                          "and the leader will overwrite the conflicting ones",
-                                          differing));
+    session.output.note(
+        differing == 0
+            ? "the logs agree wherever they overlap"
+            : fmt::format("the logs differ at {} {} (marked !): such entries are not committed, "
+                          "and the leader will overwrite the conflicting ones",
+                          differing, differing == 1 ? "index" : "indexes"));
     return Exit::done;
 }
 
