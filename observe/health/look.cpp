@@ -65,10 +65,10 @@ const Look* Looks::before(Duration least) const {
     return nullptr;
 }
 
-std::optional<Looks::Halves> Looks::halves(Duration least) const {
+std::optional<Looks::SplitPeriod> Looks::split(Duration least) const {
     const Look* middle = before(least / 2);
     const Look* first = middle ? before(back().at - middle->at + least / 2) : nullptr;
-    return first ? std::optional(Halves{*first, *middle}) : std::nullopt;
+    return first ? std::optional(SplitPeriod{*first, *middle}) : std::nullopt;
 }
 
 const Looks& Looker::look(Duration patience) {

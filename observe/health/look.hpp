@@ -61,11 +61,11 @@ struct Looks : std::deque<Look> {
     // The newest one that is at least that much older than the last; null if there is none.
     const Look* before(Duration least) const;
 
-    struct Halves {
-        const Look &first, &middle;  // The second half ends with the last look.
+    struct SplitPeriod {
+        const Look &first, &middle;  // The second part ends with the last look.
     };
-    // Returns the newest looks that divide at least that time into two halves, if there are such.
-    std::optional<Halves> halves(Duration least) const;
+    // Returns the newest looks that divide at least that time into two parts, if there are such.
+    std::optional<SplitPeriod> split(Duration least) const;
 };
 
 class Looker {

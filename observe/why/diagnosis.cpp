@@ -156,9 +156,9 @@ private:
 
     // Takes a node that does not answer the observer.
     bool works_with_peers(const NodeLook& node) {
-        if (const auto halves = looks_.halves(kLasting))
-            return is_heard_between(node, halves->first, halves->middle) &&
-                   is_heard_between(node, halves->middle, now_);
+        if (const auto period = looks_.split(kLasting))
+            return is_heard_between(node, period->first, period->middle) &&
+                   is_heard_between(node, period->middle, now_);
         if (looks_.size() == 1)
             made_.provisional |= std::ranges::any_of(
                 now_.nodes, [](const NodeLook& peer) { return peer.figures.live; });

@@ -50,23 +50,23 @@ Finding failing_requests(const Service& service) {
 
 }  // namespace
 
-// A symptom counts if both halves of the period show it, so that one hiccup is no finding.
+// A symptom counts if both parts of the period show it, so that one hiccup is no finding.
 Slowness slowness_of(const Looks& looks, const std::set<std::uint64_t>& cut_off) {
     const Look& now = looks.back();
-    const std::optional<Looks::Halves> halves = looks.halves(kLasting);
-    const Look& start = halves ? halves->first : looks.front();
+    const std::optional<Looks::SplitPeriod> period = looks.split(kLasting);
+    const Look& start = period ? period->first : looks.front();
     if (&start == &now) return {};
     Slowness result{.service = service_between(start, now)};
     const Service& service = result.service;
     const std::vector<StageDelay> stages = stage_delays(start, now, cut_off);
-    if (!halves) {
+    if (!period) {
         result.provisional = service.slow_time() > Duration() || service.is_failing() ||
                              std::ranges::contains(stages, true, &StageDelay::is_slow);
         return result;
     }
 
-    const Service early = service_between(start, halves->middle);
-    const Service late = service_between(halves->middle, now);
+    const Service early = service_between(start, period->middle);
+    const Service late = service_between(period->middle, now);
     const bool is_slow =
         service.is_slow_throughout() ||
         std::min({early.slow_time(), late.slow_time(), service.slow_time()}) > Duration();
@@ -75,18 +75,18 @@ Slowness slowness_of(const Looks& looks, const std::set<std::uint64_t>& cut_off)
         result.stages.push_back(slowest->finding);
         result.stages.back().text += " Slow requests spend most of their time there.";
     } else if (is_slow) {
-        result.symptom = waiting_requests(service, halves->middle, now);
+        result.symptom = waiting_requests(service, period->middle, now);
     } else if (early.is_failing() && late.is_failing()) {
         result.symptom = failing_requests(service);
     }
 
-    std::vector<StageDelay> of_halves = stage_delays(start, halves->middle, cut_off);
-    of_halves.append_range(stage_delays(halves->middle, now, cut_off));
+    std::vector<StageDelay> of_parts = stage_delays(start, period->middle, cut_off);
+    of_parts.append_range(stage_delays(period->middle, now, cut_off));
     for (const StageDelay& stage : stages) {
-        const auto slow_halves = std::ranges::count_if(of_halves, [&](const StageDelay& half) {
-            return half.is_slow && half.is_same_stage(stage);
+        const auto slow_parts = std::ranges::count_if(of_parts, [&](const StageDelay& part) {
+            return part.is_slow && part.is_same_stage(stage);
         });
-        if (slow_halves == 2 && !(slowest && slowest->is_same_stage(stage)))
+        if (slow_parts == 2 && !(slowest && slowest->is_same_stage(stage)))
             result.stages.push_back(stage.finding);
     }
     return result;
