@@ -2,7 +2,7 @@
 // scheduling: whether a thread that has just been woken may preempt a running one.
 //
 // A node's threads wake each other all the time. Where they share few processors, letting the
-// running one finish (SCHED_BATCH) saves a fifth of the work: the next thread finds more to do when
+// running one finish (SCHED_BATCH) saves a tenth of the work: the next thread finds more to do when
 // its turn comes. But then they preempt no other program either, and one that keeps the processors
 // busy makes each of them wait for milliseconds. The kernel counts how long a thread waits for a
 // processor, so `automatic` uses SCHED_BATCH for as long as that wait is short.

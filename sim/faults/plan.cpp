@@ -122,7 +122,7 @@ NodeOptions draw_node(std::uint64_t seed) {
     if (stream(seed, 19).below(2) == 0)
         raft.pacing = {.delay = raft.heartbeat, .burst_messages = 1};
     // A negative margin counts nearly every proposal as congested.
-    if (stream(seed, 20).below(2) == 0) node.gateway.batching.margin = -1s;
+    if (stream(seed, 20).below(2) == 0) node.gateway.batching = {.delay = 10ms, .margin = -1s};
     node.gateway.leases = raft.lease.has_value();
     node.keep_bytes = 1'024 << random.below(9);
     if (random.below(2) == 0) node.state.replay_entries = 5 + random.below(100);

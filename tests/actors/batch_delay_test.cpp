@@ -13,7 +13,8 @@ using testing::set;
 
 class DelayScene : public GatewayScene {
 public:
-    explicit DelayScene(const GatewayOptions& options = {}) : GatewayScene(options) {
+    explicit DelayScene(const GatewayOptions& options = {.batching = {.delay = 10ms}})
+        : GatewayScene(options) {
         leader(1, 2);
     }
 
@@ -182,7 +183,7 @@ TEST(BatchDelay, ATraceNamesTheArrivalOfADelayedWriteAsTheCauseOfItsProposal) {
 }
 
 TEST(BatchDelay, ZeroTurnsItOff) {
-    DelayScene node({.batching = {.delay = 0ms}});
+    DelayScene node(GatewayOptions{});
     node.congest();
     EXPECT_FALSE(node.delays_second_write());
 }

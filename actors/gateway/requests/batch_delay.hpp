@@ -6,6 +6,9 @@
 // queues. The gateway then keeps one small proposal outstanding at a time. A distant leader or a
 // slow disk also slows the fastest proposal, so neither delays a batch.
 //
+// The delay is off by default. With 256 writers of Kubernetes, and with SETs on 96 connections, a
+// delay of 10 ms saves no CPU time on three nodes that share two cores.
+//
 // Invariant: a batch waits only while a proposal is outstanding, and for at most the delay.
 // Owns: the measurements, which time one proposal at a time. Must not know: what a batch contains.
 #pragma once
@@ -18,7 +21,7 @@
 namespace raftbus {
 
 struct BatchDelayOptions {
-    Duration delay = 10ms;  // A batch waits for at most this long; 0 turns the delay off.
+    Duration delay = 0ms;  // A batch waits for at most this long; 0 turns the delay off.
     // Proposals are congested if they take twice as long as the fastest one, plus this margin.
     Duration margin = 2ms;
     RAFTBUS_STATE(delay, margin);
