@@ -101,7 +101,7 @@ TEST(BatchDelay, ABatchOfManyBytesIsProposedAtOnce) {
 }
 
 TEST(BatchDelay, AFullBatchIsProposedAtOnce) {
-    DelayScene node({.batch_bytes_max = 1});
+    DelayScene node({.batch_bytes_max = 1, .batching = {.delay = 10ms}});
     node.congest();
     node.propose_write();
     node.ask_all({set(1, "k"), set(2, "k"), set(3, "k")});
@@ -182,7 +182,7 @@ TEST(BatchDelay, ATraceNamesTheArrivalOfADelayedWriteAsTheCauseOfItsProposal) {
     EXPECT_EQ(node.context.cause_of_proposal.number, 2U);
 }
 
-TEST(BatchDelay, ZeroTurnsItOff) {
+TEST(BatchDelay, ItIsOffByDefault) {
     DelayScene node(GatewayOptions{});
     node.congest();
     EXPECT_FALSE(node.delays_second_write());
