@@ -364,7 +364,9 @@ void Gateway::begin_other(RequestKey key, const client::Operation& operation, au
 // leader raises the version, and clients do not repeat a request after UNSUPPORTED.
 //
 // A cluster that was just formed is about to speak the newest version. Requests that need that wait
-// for it, but not for long, and not if some member is known not to speak it.
+// for it, but not for long, and not if some member is known not to speak it. A node that has
+// just started does not know the version, so each request that needs a leader waits for its
+// catch-up.
 bool Gateway::awaits_version(const client::Request& request) const {
     if (versions_.below_floor() && may_append(client::op_of(request.operation))) return true;
     if (versions_.cluster() >= kVersions.newest && catch_up_.done()) return false;

@@ -179,7 +179,7 @@ void GatewayReads::await_answers(ReadNumber number, ReadGroup group) {
 
 void GatewayReads::on_answers(const StateRead& state) {
     const auto found = sent_.extract(state.read);
-    CHECK(!found.empty(), "the state machine answers each read once");
+    CHECK(!found.empty(), "the state machine answers only reads that are outstanding");
     ReadGroup& group = found.mapped();
     CHECK(!state.answers.empty() && state.answers.size() <= group.reads.size());
     --places_taken_[group.kind(), group.phase()];

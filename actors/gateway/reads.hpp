@@ -4,8 +4,8 @@
 // An ordinary read passes add(), ask_leader(), on_confirmed(), dispatch(), send_to_state() and
 // on_answers(), together with the other reads of its burst. reads/read.hpp has all phases.
 //
-// Owns: the reads that wait for a confirmation, and those that the state machine works on. All
-// waiting reads share one ReadIndex (Diss. §6.4). HEARTBEAT, and the question for the cluster's
+// Owns: the reads that wait for a confirmation, and those that the state machine works on. The
+// reads of a burst share a ReadIndex (Diss. §6.4). HEARTBEAT, and the question for the cluster's
 // newest revision, are reads that end with the confirmation. Reads change nothing, so a
 // confirmation that was refused or lost is asked for again, with a new number.
 // Takes ReadIndexReply, ReadRefused, StateRead, RepliesTaken, LeaderChanged; sends ReadIndex,
@@ -140,7 +140,7 @@ private:
     ReadNumber last_read_;
     std::size_t expired_ = 0;    // answered at their deadline since the last prune
     std::size_t abandoned_ = 0;  // The reads that have expired since the last drop_abandoned().
-    bool paused_ = false;        // after a refusal nothing is asked until the timer fires
+    bool paused_ = false;        // after a refusal, until the timer fires or the leader changes
     Timer retry_;                // runs while paused_, and while a confirmation is awaited
     Moment retry_at_;            // when it fires, if it runs
     RAFTBUS_STATE(local_, next_questions_, asked_, waiting_, sent_, places_taken_, scans_, leader_,
