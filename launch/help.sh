@@ -153,8 +153,9 @@ usage: launch/cluster.sh cut NODE...
        launch/cluster.sh cut 'NODE,...|NODE,...'
 
 Cuts these nodes off from the other nodes, until heal. The second form divides
-the cluster into groups, as in '1|2|3' or '1,2|3,4'. Cuts add up, and clients
-still reach every node. NODE is an ID such as 2 or n2, or the word leader.
+the cluster into groups, as in '1|2|3' or '1,2|3,4'; all unnamed nodes form one
+more group. Cuts add up, and clients still reach every node. NODE is an ID such
+as 2 or n2, or the word leader.
 
 Each node drops the messages from the other side. A restarted node no longer
 drops any, but the other side still drops that node's messages.
