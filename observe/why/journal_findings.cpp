@@ -324,13 +324,17 @@ private:
         for (const IncidentSeries& series :
              newest_series_of(Incident::refused, by_error, is_unusual)) {
             const Clue& refusal = *series[0];
+            const bool may_take_effect = client::error_named(refusal.code)
+                                             .transform(client::may_be_executed)
+                                             .value_or(false);
             const std::string cause = because_of(why_refused(evidence_, refusal));
             const std::string error =
                 cause.empty() && !evidence_.hides_keys ? refusal.text : refusal.code + cause;
             add("refused", refusal,
                 fmt::format(
-                    "{} refused a request{} {}: {}{}.", by_node(refusal),
-                    keys_after(" for ", refusal), sender_of(refusal), error,
+                    "{} {} a request{} {}: {}{}.", by_node(refusal),
+                    may_take_effect ? "gave up on" : "refused", keys_after(" for ", refusal),
+                    sender_of(refusal), error,
                     series.size() > 1 ? fmt::format(" (at least {} times)", series.size()) : ""),
                 "See `raftbus trace last 5m --errors`.");
         }

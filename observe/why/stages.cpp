@@ -112,8 +112,9 @@ StageDelay disk_stage(const NodePeriod& node) {
             .is_slow = delay >= kSlowFrom,
             .finding = {.kind = "slow-disk",
                         .node = node.look.node,
-                        .text = fmt::format("{}'s disk is slow: {:.0f} ms for a sync.",
-                                            node.look.name(), 1e3 * seconds_in(sync)),
+                        .text = fmt::format("{}'s disk is slow: {:.0f} ms{} for a sync.",
+                                            node.look.name(), 1e3 * seconds_in(sync),
+                                            sync == node.look.disk_wait() ? " or more" : ""),
                         .advice = std::string(kSlowDiskAdvice)}};
 }
 

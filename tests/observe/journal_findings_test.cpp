@@ -199,6 +199,11 @@ TEST_F(JournalFindings, ALoggedErrorPersistsUntilItsRepetitionIsOverdue) {
     EXPECT_EQ(kinds(), "|");
 }
 
+TEST_F(JournalFindings, AWriteThatMayTakeEffectIsNotCalledRefused) {
+    note(1s, 1, {.kind = Incident::refused, .code = "TIMEOUT"});
+    EXPECT_TEXT("n1 gave up on a request");
+}
+
 TEST_F(JournalFindings, ALongMessageKeepsItsRemedy) {
     const std::string message = std::string(300, 'x') + "; raise the quota";
     note(1s, 1, {.kind = Incident::refused, .code = "QUOTA_EXCEEDED"}, message);
