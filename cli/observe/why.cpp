@@ -16,6 +16,7 @@
 #include "observe/why/chain.hpp"
 #include "observe/why/diagnosis_text.hpp"
 #include "observe/why/final_diagnosis.hpp"
+#include "observe/why/lock_findings.hpp"
 
 namespace raftbus::cli {
 namespace {
@@ -46,7 +47,7 @@ NodeId node_asked_about(const Session& session, const observe::Look& look) {
 
 // A terminal gets at most one screen, on which the problems that persist take precedence.
 void print_findings(const Output& output, const observe::Diagnosis& diagnosis,
-                    const std::string& load) {
+                    const observe::Look& look) {
     const Value record = diagnosis.record();
     const std::size_t columns = output.columns > 0 ? output.columns : SIZE_MAX;
     // Two rows remain for the last line and for the prompt.
@@ -76,7 +77,9 @@ void print_findings(const Output& output, const observe::Diagnosis& diagnosis,
         print_sentence(fmt::format("In the last {} minutes:", observe::kRecent.count()));
     print_list_of(record["recent"]);
     for (const std::string& unknown : diagnosis.unknown) print_sentence(unknown);
-    if (!load.empty()) print_sentence(load);
+    for (const std::string& remark :
+         {observe::busiest_client_text(look), observe::awaited_lock_text(look)})
+        if (!remark.empty()) print_sentence(remark);
     if (!is_complete)
         output.out << shortened("For the whole list, run raftbus trace why | less.", columns)
                    << '\n';
@@ -94,7 +97,7 @@ void list_findings(const Session& session) {
         });
     if (session.output.format == Format::json)
         return print_json(session.output, diagnosis.record());
-    print_findings(session.output, diagnosis, observe::busiest_client_text(look));
+    print_findings(session.output, diagnosis, look);
 }
 
 // `twice`: to see what does not move.

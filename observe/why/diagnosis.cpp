@@ -412,8 +412,11 @@ private:
                 {"no-quorum", 0,
                  fmt::format("no quorum: {2} of {1} voters available, {0} needed.", needed, voters_,
                              working_),
-                 "Bring the failed nodes back, and do not delete any data. If they are lost "
-                 "permanently, read `raftbus recover --help`."});
+                 std::ranges::all_of(now_.nodes,
+                                     [](const NodeLook& node) { return node.status.has_value(); })
+                     ? "All nodes are running. Solve their problems, and do not delete any data."
+                     : "Bring the failed nodes back, and do not delete any data. If they are lost "
+                       "permanently, read `raftbus recover --help`."});
         else if (const Duration wait = longest_lease_wait(now_);
                  leader_id_ == 0 && wait.count() > 0)
             made_.findings.push_back(
@@ -485,8 +488,11 @@ private:
                         size > 0 ? fmt::format(", and has received {} % of a snapshot",
                                                100 * node.figures.snapshot_received_bytes / size)
                                  : ""),
-            "The node catches up if its disk and network are fast enough: `raftbus top --node "
-            "{}`.");
+            works(node)
+                ? "The node catches up if its disk and network are fast enough: `raftbus top "
+                  "--node "
+                  "{}`."
+                : "Until its other problem is solved, its `local` reads return old values.");
     }
 
     // Against the median, since this machine's clock may be the wrong one.

@@ -88,6 +88,18 @@ std::vector<Finding> stale_lock_findings(const Look& look, const Journals& journ
     return findings;
 }
 
+std::string awaited_lock_text(const Look& look) {
+    std::map<std::string, std::set<std::string>> waiters;
+    for (const NodeLook& node : look.nodes)
+        for (const Value& waiter : node.vitals.value["waiters"].list())
+            waiters[lock_name_in(waiter)].insert(process_in(waiter));
+    if (waiters.empty()) return {};
+    const auto& [lock, clients] =
+        *std::ranges::max_element(waiters, {}, [](const auto& one) { return one.second.size(); });
+    return fmt::format("{} {} for {}; `raftbus top` shows its holder.", clients.size(),
+                       clients.size() == 1 ? "client waits" : "clients wait", lock);
+}
+
 std::optional<Finding> lock_cycle_finding(const Look& look) {
     std::vector<LockWait> waits = lock_waits_in(look);
     // A wait for a process that does not wait itself will end. All remaining waits lead to a cycle.

@@ -49,8 +49,10 @@ void Service::add(const Counters& growth) {
         if (count == 0 || op == client::info_of(client::kOp<client::Status>).name) continue;
         requests += count;
         if (TimeBuckets* const kind = times_for(*this, op)) add_times(*kind, times);
-        if (const auto error = client::error_named(code);
-            error && error != client::ErrorCode::condition_failed)
+        const std::optional<client::ErrorCode> error = client::error_named(code);
+        if (error == client::ErrorCode::condition_failed)
+            failed_conditions += count;
+        else if (error)
             errors[code] += count;
     }
 }
@@ -97,7 +99,11 @@ std::string Service::text() const {
     if (count_of(writes) == 0)
         return fmt::format("Reads take {}, and {}.", times_text(reads), errors_text());
     const std::string of_reads = count_of(reads) > 0 ? ", reads " + times_text(reads) : "";
-    return fmt::format("Writes take {}{}, and {}.", times_text(writes), of_reads, errors_text());
+    const std::uint64_t percent = 100 * failed_conditions / count_of(writes);
+    return fmt::format(
+        "Writes take {}{}, and {}.{}", times_text(writes), of_reads, errors_text(),
+        percent >= 10 ? fmt::format(" The condition of {} % of the writes does not hold.", percent)
+                      : "");
 }
 
 Value Service::record() const {

@@ -19,6 +19,7 @@ struct Service {
     std::uint64_t requests = 0;  // Polls do not count.
     // The failed requests by their error code. A failed condition is no error.
     std::map<std::string, std::uint64_t> errors = {};
+    std::uint64_t failed_conditions = 0;
 
     void add(const Counters& growth);
 

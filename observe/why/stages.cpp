@@ -143,7 +143,8 @@ StageDelay link_stage(const NodePeriod& leader, const NodePeriod& follower) {
     const bool loses_packets = gaps >= 2 && 50 * gaps >= packets;
     const Direction& busier = out.counters().bytes >= back.counters().bytes ? out : back;
     std::string text = fmt::format(
-        "the link between {} and {} is slow: a round trip takes {}, at {:.0f} kbit/s {}.",
+        "the link between {} and {} is slow: a round trip takes {}, while it carries {:.0f} kbit/s "
+        "{}.",
         leader.look.name(), follower.look.name(), latency_text(round_trip),
         busier.kilobits_per_second(), busier.text());
     if (loses_packets)

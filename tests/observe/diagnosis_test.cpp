@@ -78,6 +78,14 @@ TEST(Diagnosis, EachFailedCheckOfReadinessIsAFinding) {
     }
 }
 
+TEST(Diagnosis, NodesThatRunNeedNotBeBroughtBack) {
+    Look look = three(0s, 1, {{"storage_full", true}});
+    look.nodes[1].status = look.nodes[2].status;
+    EXPECT_TRUE(diagnose({{look}}).findings.at(0).advice.starts_with("All nodes are running"));
+    look.nodes[1].status.reset();
+    EXPECT_TRUE(diagnose({{look}}).findings.at(0).advice.starts_with("Bring the failed nodes"));
+}
+
 TEST(Diagnosis, TheAlarmsOfTheStoreAreFindings) {
     const auto with_alarm = [](std::string_view cause) {
         Look look = three(0s, 1);

@@ -81,7 +81,8 @@ TEST_F(Stages, TheVerdictHasTheLatencyAndTheShareOfErrors) {
               }),
               "");
     EXPECT_EQ(diagnose(looks).service.text(),
-              "Writes take 2.0 ms (p99 2.0 ms), and 0.25 % of the requests fail with BUSY.");
+              "Writes take 2.0 ms (p99 2.0 ms), and 0.25 % of the requests fail with BUSY. "
+              "The condition of 50 % of the writes does not hold.");
 }
 
 TEST_F(Stages, OneHiccupIsNoFindingButItsRepetitionIs) {

@@ -24,7 +24,7 @@ FAULTS = {
     "throttled_leader": ("starved", r"n1 waits for a CPU during \d+ % of the time", True),
     "throttled_follower": ("starved", r"n3 waits for a CPU during \d+ % of the time", False),
     "lossy_links": ("slow-link", r"link between n1 and n2 is slow[^-]* loses packets", True),
-    "thin_link": ("slow-link", r"link between n1 and n2 is slow: [^-]* at [23]\d\d kbit/s from n1 to n2", True),
+    "thin_link": ("slow-link", r"link between n1 and n2 is slow: [^-]* [23]\d\d kbit/s from n1 to n2", True),
     "slow_disk": ("slow-disk", r"n2's disk is slow: \d+ ms", True),
     "closed_client_port": ("unreachable", r"n3 works with its peers, but does not answer at", False),
 }

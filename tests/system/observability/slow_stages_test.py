@@ -103,7 +103,7 @@ class Service(unittest.TestCase):
             client.done("WATCH", key=f"lock/{name}", **{"from": max(revisions) + 1})
         self.assertRegex(wait_for_finding(cluster, "lock-cycle")[1]["text"],
                          r"^In an application: clients wait for each other: \S+ waits for lock/[ab], which \S+ holds; ")
-        wait_for_screen(cluster, "The cluster is healthy", "wait for each other")
+        wait_for_screen(cluster, "The cluster is healthy", "wait for each other", "1 client waits for lock/[ab]")
 
 
 class Stages(unittest.TestCase):
