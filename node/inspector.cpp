@@ -51,17 +51,16 @@ bool may_commit(std::string_view type) {
 Value vitals_answer(const Observed& observed, const Value& question) {
     // The asker shows the answer to readers who may not trace.
     const bool hides_keys = question["hide_keys"].is_true();
-    const bool wants_figures = question["figures"].is_true();
     // A view that asks less often gets measurements of a part of the time.
     constexpr Duration kProbesLast = std::chrono::seconds(3);
-    if (wants_figures) observed.node.probe_until(steady_now() + kProbesLast);
+    if (question["probe"].is_true()) observed.node.probe_until(steady_now() + kProbesLast);
     const auto vitals = observed.node.vitals(std::chrono::seconds(1));
     const GatewayReport unanswered{.shows_keys = false};
     const GatewayReport& gateway = vitals ? vitals->gateway : unanswered;
     Value::List terms;
     for (const Term term : gateway.end.terms) terms.emplace_back(term.value);
     Value::Map answer{{"terms", terms}, {"status", status_in(vitals.get())}};
-    if (wants_figures)
+    if (question["figures"].is_true())
         answer.emplace_back("figures", encode_figures(figures_of(observed, vitals.get())));
     else
         answer.emplace_back("metrics", metrics_text(observed, vitals.get()));

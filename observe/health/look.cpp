@@ -123,7 +123,7 @@ const Looks& Looker::recall(Duration patience) {
 const Looks& Looker::complete(Look look, Duration patience) {
     std::map<std::uint64_t, NodeAnswer> answers;
     try {
-        if (look.trouble.empty()) answers = ask_nodes(like_, members_, question_, patience);
+        if (look.trouble.empty()) answers = ask_nodes(like_, members_, question(), patience);
     } catch (const std::exception& failure) {
         throw_if_interrupted();
         look.trouble = failure.what();
@@ -155,7 +155,7 @@ void Looker::ask_the_silent(Look& look, Duration patience) try {
     for (const NodeLook& node : look.nodes)
         if (!node.status && known_.contains(node.node)) silent.push_back(known_[node.node]);
     if (silent.empty()) return;
-    auto answers = ask_nodes(like_, silent, question_, patience);
+    auto answers = ask_nodes(like_, silent, question(), patience);
     for (NodeLook& node : look.nodes) {
         const NodeAnswer& vitals = answers[node.node];
         const Value& status = vitals.value["status"];

@@ -16,8 +16,10 @@
 
 namespace raftbus::observe {
 
-inline Value::Map question_for_vitals() {
-    return {{"ask", "vitals"}, {"figures", true}};
+// `probes`: the node is to measure its lateness and its links for some seconds, which wakes it
+// often.
+inline Value::Map question_for_vitals(bool probes, bool hides_keys) {
+    return {{"ask", "vitals"}, {"figures", true}, {"probe", probes}, {"hide_keys", hides_keys}};
 }
 
 // With both `status` and `reason`, it answers only at its trace port.
@@ -74,10 +76,9 @@ public:
     explicit Looker(const blocking::Client& like) : like_(like) {}
 
     // Later looks have no keys and no names of programs, for readers who may not trace.
-    void hide_keys() {
-        question_.emplace_back("hide_keys", true);
-        looks_.journals.hides_keys = true;
-    }
+    void hide_keys() { looks_.journals.hides_keys = true; }
+    // Only a diagnosis needs the nodes' probes. They are on at first.
+    void set_probing(bool on) { probes_ = on; }
 
     // Adds a look. Each silent port costs up to `patience`. Throws Failure only when interrupted.
     const Looks& look(Duration patience = std::chrono::seconds(1));
@@ -89,10 +90,11 @@ public:
 
 private:
     const Looks& complete(Look look, Duration patience);
+    Value::Map question() const { return question_for_vitals(probes_, looks_.journals.hides_keys); }
     void ask_the_silent(Look& look, Duration patience);
 
     const blocking::Client& like_;
-    Value::Map question_ = question_for_vitals();
+    bool probes_ = true;
     std::string cluster_;  // The id of the cluster that the looks follow.
     std::vector<blocking::NodeView> members_;
     std::map<std::uint64_t, blocking::NodeView>

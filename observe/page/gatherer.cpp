@@ -55,6 +55,7 @@ Gatherer::Gatherer(Feed& feed, Keys keys, std::vector<std::string> endpoints, au
 void Gatherer::sample(Looker& looker) {
     client_.await_new_key();
     const WallTime at = wall_now();
+    looker.set_probing(false);
     feed_.trends().add(at, looker.look().back());
 }
 
@@ -63,6 +64,7 @@ void Gatherer::gather(Looker& looker, const std::stop_token& stop) {
                   {client_, EventClass::requests},
                   {client_, EventClass::others}};
     Housekeeping polls;
+    looker.set_probing(true);
     while (feed_.is_read() && !stop.stop_requested()) {
         client_.await_new_key();
         const Moment next = steady_now() + kFrameEvery;

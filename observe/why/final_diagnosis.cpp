@@ -45,7 +45,9 @@ void refresh_figures(const blocking::Client& client, Look& look) {
     std::vector<blocking::NodeView> measured;
     for (const NodeLook& node : look.nodes)
         if (!node.figures.empty()) measured.push_back(static_cast<const blocking::NodeView&>(node));
-    const auto answers = ask_nodes(client, measured, question_for_vitals(), kRefreshPatience);
+    const auto answers =
+        ask_nodes(client, measured, question_for_vitals(/*probes=*/true, /*hides_keys=*/false),
+                  kRefreshPatience);
     for (NodeLook& node : look.nodes) {
         if (!answers.contains(node.node)) continue;
         node.set_vitals(answers.at(node.node));

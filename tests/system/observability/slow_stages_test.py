@@ -2,6 +2,7 @@
 """`raftbus trace why` measures what clients get, and finds where slow requests wait (observe/why/findings.md)."""
 
 import json
+import re
 import subprocess
 import unittest
 
@@ -9,6 +10,7 @@ from harness.client import pack
 from harness.cluster import PROGRAM, Cluster, eventually
 from harness.shaped_loopback import run_isolated
 from harness.timing import about_timing
+from observability.metrics_test import get, with_http
 from observability.slow_stages import DELAYS_CLIENTS, FAULTS, Trial, wait_for_screen, why
 from user_machine.machines import with_machine
 
@@ -111,6 +113,23 @@ class Stages(unittest.TestCase):
     def test_each_fault_is_located_alone_and_in_pairs(self):
         done = run_isolated("observability.slow_stages", *FAULTS, *PAIRS, seconds=900)
         self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_the_samples_for_the_charts_start_no_probes(self):
+        def total(series):
+            return sum(map(float, re.findall(rf"(?m)^raftbus_{series}.* (\S+)$", get(one.http, "/metrics")[1])))
+
+        def wait_for_a_sample():
+            polls = total('request_duration_seconds_count{op="STATUS"')
+            eventually(lambda: total('request_duration_seconds_count{op="STATUS"') >= polls + 3, "all nodes sample", 60)
+        cluster = self.enterContext(with_http(Cluster()))
+        one, other = map(cluster.node, cluster.others(cluster.wait_until_ready()))
+        between_followers = f'peer_sent_messages_total{{peer="{other.number}"'
+        before = total(between_followers)
+        wait_for_a_sample()
+        wait_for_a_sample()
+        self.assertLess(total(between_followers), before + 10)
+        why(cluster)
+        eventually(lambda: total(between_followers) >= before + 10, "a diagnosis has caused pings")
 
     def test_a_rolling_restart_leaves_no_error_and_no_slowness(self):
         with Cluster() as cluster:
