@@ -112,15 +112,17 @@ class Names(WithClusters):
         cluster = self.cluster()
         releases = {"txn": ("TXN", {"then": [{"op": "DELETE", "key": "lock/txn"}]}),
                     "previous": ("DELETE", {"key": "lock/previous", "prev": True}),
-                    "range": ("DELETE", {"prefix": "lock/r"})}
+                    "range": ("DELETE", {"prefix": "lock/r"}),
+                    "abandoned": ("NO-OP", {})}
         with cluster.client(1) as client:
+            client.done("SET", key="lock/unrenewed", value="me", ttl_ms=2000)
             for name, release in releases.items():
-                replies = client.ask_all([("SET", {"key": f"lock/{name}", "value": "me", "ttl_ms": 2000}), release])
+                write = ("SET", {"key": f"lock/{name}", "value": "me", "ttl_ms": 2000})
+                replies = client.ask_all([write, write, release])
                 self.assertTrue(all(reply["ok"] for reply in replies), replies)
-        self.done(cluster, "SET", key="lock/abandoned", value="me", ttl_ms=2000)
-        findings = eventually(lambda: "lock/abandoned did not renew" in (
+        findings = eventually(lambda: "lock/abandoned stopped renewing" in (
             text := self.cli(cluster, "trace", "why").stdout) and text, "the expiry is reported")
-        self.assertNotRegex(findings, "holder of lock/(txn|previous|range)")
+        self.assertNotRegex(findings, "holder of lock/(txn|previous|range|unrenewed)")
 
 
 if __name__ == "__main__":
