@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 4.4)
 # This is the one declaration of the version. After a change, run `cmake -P cmake/write_version.cmake`.
-project(raftbus VERSION 2.0.0 LANGUAGES CXX)
+project(raftbus VERSION 3.0.0 LANGUAGES CXX)
 
 include(cmake/toolchain.cmake)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)

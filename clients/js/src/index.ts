@@ -3,7 +3,7 @@
 
 /// <reference types="node" preserve="true" />
 
-export const version: string = "2.0.0";
+export const version: string = "3.0.0";
 
 export { Client } from "./client.js";
 export type { Election } from "./election.js";

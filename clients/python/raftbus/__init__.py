@@ -20,7 +20,7 @@ from ._values import (Appended, Change, Counted, Deleted, DeletedKeys, Error, Hi
                       VersionedChange, VersionedItem, Written)
 from ._watch import Watch
 
-__version__ = "2.0.0"
+__version__ = "3.0.0"
 
 __all__ = ["Appended", "Change", "Client", "ConnectionState", "Counted", "Deleted", "DeletedKeys",
            "Election", "Error", "History", "Incremented", "Item", "Leadership", "Lease", "LeaseInfo",

@@ -2,8 +2,8 @@ apiVersion: v2
 name: raftbus
 description: A replicated key-value store built on Raft and ZeroMQ
 type: application
-version: 2.0.0
-appVersion: "2.0.0"
+version: 3.0.0
+appVersion: "3.0.0"
 # Scaling down needs the StatefulSet field ordinals.start.
 kubeVersion: ">=1.27.0-0"
 annotations:
