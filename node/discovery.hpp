@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// discovery: how a new node finds its cluster in DNS (docs/operations/deploy.md).
+// discovery: how a new node finds its cluster in DNS (node/README.md).
 //
 // The founding members follow from --initial-nodes alone, never from the records that happen to
 // exist, so nodes that see different records cannot form different clusters.

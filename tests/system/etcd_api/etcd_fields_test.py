@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The etcd port ignores no field of a request in etcd's rpc.proto, unless the manual lists that field."""
+"""The etcd port ignores no field of a request in etcd's rpc.proto, unless the design note lists that field."""
 
 import http.client
 import json
@@ -12,7 +12,7 @@ from etcd_api.etcd_port import EtcdCluster, JsonClient
 
 SOURCES = pathlib.Path("/usr/share/gocode/src/go.etcd.io/etcd")  # golang-etcd-server-dev installs them.
 PROTOS = ("*/etcdserverpb/rpc.proto", "*/authpb/auth.proto")  # The first folder differs between etcd 3.4 and 3.5.
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/etcd/differences.md"
+DESIGN_NOTE = pathlib.Path(__file__).resolve().parents[3] / "etcd/port_design.md"
 # etcd has added these methods and fields up to version 3.6. In 3.4, HashKV has the path of Hash.
 NEWER_METHODS = {"/v3/auth/status": "AuthStatusRequest", "/v3/maintenance/downgrade": "DowngradeRequest",
                  "/v3/maintenance/hash": "HashRequest", "/v3/maintenance/hashkv": "HashKVRequest"}
@@ -56,7 +56,7 @@ def first_response(address, path, request):
 
 class Fields(unittest.TestCase):
     @unittest.skipUnless(SOURCES.is_dir(), "golang-etcd-server-dev is not installed")
-    def test_the_manual_lists_exactly_the_fields_that_are_neither_read_nor_refused(self):
+    def test_the_design_note_lists_exactly_the_fields_that_are_neither_read_nor_refused(self):
         address = self.enterContext(EtcdCluster(1)).node(1).etcd
         methods, messages = read_api()
         checked, ignored = set(), set()
@@ -67,7 +67,7 @@ class Fields(unittest.TestCase):
                     ignored.add(field)
         self.assertLessEqual({"RangeRequest.count_only", "Compare.range_end", "WatchCreateRequest.fragment",
                               "Permission.permType", "HashKVRequest.revision"}, checked)
-        section = MANUAL.read_text().partition("### Fields without effect")[2].partition("\n#")[0]
+        section = DESIGN_NOTE.read_text().partition("### Fields without effect")[2].partition("\n#")[0]
         self.assertEqual(ignored, set(re.findall(r"^\| `([\w.]+)` \|", section, re.MULTILINE)))
 
     def test_a_user_with_only_a_hashed_password_is_refused(self):

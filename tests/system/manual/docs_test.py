@@ -9,7 +9,6 @@ import functools
 import json
 import re
 import shutil
-import signal
 import subprocess
 import unittest
 
@@ -46,7 +45,6 @@ NOT_RUN = {
     "needs another store": ("sh", r"^etcd(ctl|utl) |db\.before-raftbus"),
     "takes minutes": ("sh", r"cluster\.sh up|tests/run\.sh|build/(dev|daily)/"),
     "a diagram": ("text", "─|--"),
-    "a line of the log": ("text", r"\A.*\n\Z"),
     "for another program": ("yaml", "scrape_configs"),
 }
 SHORTER = {r"--seeds 1\.\.\d+": "--seeds 1..2 --duration 2s", "--seed 17": "--seed 17 --duration 2s",
@@ -180,12 +178,6 @@ class Replay(Scene):
             self.instead["term=5"] = f"term={self.cluster.status(2)['term']}"
         if "crash.rbt" in command:
             self.reader.succeed("cp past.rbt crash.rbt")
-        if "dump-gateway.rbt" in command:
-            node = self.cluster.node(2)
-            self.cluster.ask(2, "GET", key="colour")
-            node.process.send_signal(signal.SIGUSR1)
-            eventually(lambda: "wrote the recording" in node.log.read_text(), "it dumps")
-            self.reader.succeed("ln -s n2 data")
 
 
 class Traces(Scene):
