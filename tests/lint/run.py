@@ -133,8 +133,8 @@ def check_javascript(tree: Tree) -> None:
 
 
 def check_browser_types(tree: Tree) -> None:
-    """Checks all JavaScript source outside the client package as part of the web UI."""
-    files = [file for file in tree.sources("javascript") if not file.startswith(f"{JS_CLIENT}/")]
+    """Checks all JavaScript source outside clients/ as part of the web UI."""
+    files = [file for file in tree.sources("javascript") if not file.startswith("clients/")]
     if not files:
         return
     # The web UI's scripts share one scope, so tsc needs the exempt ones too.

@@ -152,7 +152,9 @@ class Recipes(unittest.TestCase):
             nodejs.install(self.folder, "zeromq", "@msgpack/msgpack")
         except nodejs.Unusable as reason:
             self.skipTest(str(reason))
-        self.check_with_all_keys("js", lambda key: ["node", self.write("js", f"recipe{key}.mjs", key)])
+        command = ["node", shutil.copy(EXAMPLES / "client.mjs", self.folder)]
+        self.check_with_all_keys("js", lambda key: command if key else [*WITHOUT_KEY, *command])
+        self.check_example("js", *command)
 
     def test_perl(self):
         self.needs(works("perl", "-MZMQ::FFI", "-MData::MessagePack", "-e", "1"),

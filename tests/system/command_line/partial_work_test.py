@@ -83,7 +83,7 @@ class PartialWork(WithClusters):
 
     def test_the_table_has_every_command(self):
         reference = (ROOT / "docs/reference/cli.md").read_text()
-        row = r"^\| `([a-z][a-z-]*)[^`|]*(?:\\\|[^`|]*)*` \| [^|]+ \|[^|]*\|$"
+        row = r"^\| `([a-z][a-z-]*)[^`|]*(?:\\\|[^`|]*)*` \| [^|]+ \|$"
         commands = set(re.findall(row, reference, re.MULTILINE))
         self.assertGreater(len(commands), 40)
         self.assertEqual(commands - OTHERS - {line.split()[0] for line in [*dict(REFUSED), *WITHOUT_QUORUM]}, set())

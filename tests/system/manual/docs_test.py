@@ -28,7 +28,7 @@ RUN_ELSEWHERE = [
     ("docs/clients/testing.md", "system/client_libraries/clients_test.py", "python js"),
     ("docs/clients/cpp.md", "system/client_libraries/library_test.py", "cpp"),
     ("docs/clients/c.md", "system/client_libraries/library_test.py", "c"),
-    ("docs/clients/raw-zeromq.md", "system/client_libraries/recipes_test.py", "python js cpp"),
+    ("docs/clients/raw-zeromq.md", "system/client_libraries/recipes_test.py", "python cpp"),
     *((f"docs/operations/{page}.md", "system/manual/runbooks_test.py", "sh")
       for page in ("deploy", "membership", "recovery", "credentials", "backup")),
     *((f"docs/etcd/{page}.md", "system/manual/runbooks_test.py", "sh") for page in ("operate", "members", "tls")),

@@ -8,7 +8,7 @@ import dataclasses
 import html
 import re
 import subprocess
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from harness.cluster import PROGRAM
 
@@ -18,6 +18,7 @@ COMMAND = re.compile(r"^  ([a-z][a-z-]*)", re.MULTILINE)
 OPTION = re.compile(r"^(?:  (-\w, )| {6})(--[\w-]+)( \S+)?((?:  .*)?(?:\n {8}.*)*)$", re.MULTILINE)
 MESSAGE = re.compile(r"(\w+): (.*?)\n  (\S.*?)\n((?: {4}.*)?)  Type number on the wire: (\d+)\n?", re.DOTALL)
 FIELD = re.compile(r"^ {4}(\w+)(.*(?:\n {5}.*)*)", re.MULTILINE)
+FURTHER_OPTIONS = re.compile(r"^## Further options\n(.*?)^## ", re.MULTILINE | re.DOTALL)
 REGION = re.compile(r"(<!-- generated: ([a-z ]+) -->\n).*?(<!-- end of generated text -->\n)", re.DOTALL)
 
 
@@ -74,24 +75,24 @@ def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return "".join(f"| {' | '.join(row)} |\n" for row in [header, ["---"] * len(header), *rows])
 
 
-def option_table(*command: str) -> str:
+def option_table(*command: str, without: Collection[str] = ()) -> str:
     return table(["Option", "Description"],
                  [(code(option.usage), prose(option.description))
-                  for option in options_in(help_text(*command))])
+                  for option in options_in(help_text(*command)) if option.flag not in without])
 
 
-def command_row(name: str, common: Sequence[Option]) -> tuple[str, str, str]:
-    text = help_text(name)
-    usage, summary = map(unwrapped, text.split("\n\n")[:2])
-    flags = " ".join(code(option.flag) for option in options_in(text) if option not in common)
-    return (code(usage.removeprefix("Usage: raftbus ").replace(" [options]", "")), prose(summary),
-            "See [Configuration](configuration.md)." if name == "node" else flags)
+def further_options(page: str) -> list[str]:
+    """Returns the flags that the page lists only by name, and that its table therefore omits."""
+    return re.findall(r"`(--[\w-]+)`", "".join(FURTHER_OPTIONS.findall(page)))
+
+
+def command_row(name: str) -> tuple[str, str]:
+    usage, summary = map(unwrapped, help_text(name).split("\n\n")[:2])
+    return code(usage.removeprefix("Usage: raftbus ").replace(" [options]", "")), prose(summary)
 
 
 def command_tables() -> str:
-    common = options_in(help_text())
-    header = ["Command", "Description", "Options"]
-    return "\n".join(f"### {heading}\n\n" + table(header, [command_row(name, common) for name in names])
+    return "\n".join(f"### {heading}\n\n" + table(["Command", "Description"], map(command_row, names))
                      for heading, names in command_groups())
 
 
@@ -118,14 +119,15 @@ def message_sections() -> str:
                      for heading, messages in message_groups())
 
 
-GENERATORS: dict[str, Callable[[], str]] = {
-    "commands": command_tables,
-    "messages": message_sections,
-    "common options": option_table,
-    "node options": lambda: option_table("node"),
+# Each generator receives the whole page.
+GENERATORS: dict[str, Callable[[str], str]] = {
+    "commands": lambda _: command_tables(),
+    "messages": lambda _: message_sections(),
+    "common options": lambda _: option_table(),
+    "node options": lambda page: option_table("node", without=further_options(page)),
 }
 
 
 def regenerated(page: str) -> str:
     """Returns the page with each marked region replaced by the current help."""
-    return REGION.sub(lambda found: f"{found[1]}\n{GENERATORS[found[2]]()}\n{found[3]}", page)
+    return REGION.sub(lambda found: f"{found[1]}\n{GENERATORS[found[2]](page)}\n{found[3]}", page)

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from harness.cluster import PROGRAM, ROOT
-from manual.help_pages import regenerated
+from manual.help_pages import further_options, regenerated
 
 CLI = ROOT / "docs/reference/cli.md"
 CONFIGURATION = ROOT / "docs/reference/configuration.md"
@@ -38,20 +38,20 @@ class HelpPages(unittest.TestCase):
         self.assertEqual(EXAMPLE.read_text("utf-8"), current,
                          "run RAFTBUS_REWRITE=1 /usr/bin/python3 tests/system/run.py help_pages_test")
 
-    def test_each_command_that_has_a_manual_page_is_listed_with_its_options(self) -> None:
+    def test_each_command_and_each_option_of_a_node_is_listed(self) -> None:
         """The manual pages are a second source, so a change of the help's layout cannot drop rows."""
-        pages = regenerated(CLI.read_text("utf-8") + CONFIGURATION.read_text("utf-8"))
+        commands, options = (regenerated(path.read_text("utf-8")) for path in (CLI, CONFIGURATION))
         folder = ROOT / self.enterContext(tempfile.TemporaryDirectory())
         output_of("help", "--man", str(folder))
         manuals = {path.stem.removeprefix("raftbus-"): path.read_text("utf-8").replace("\\-", "-")
                    for path in folder.glob("raftbus-*.1")}
         self.assertIn("set", manuals)
-        for name, manual in manuals.items():
-            row = re.search(rf"^\| (?:`|<code>){name}[ `].*", pages, re.MULTILINE)
-            assert row, f"{name} is not listed"
-            option_rows = "\n".join(re.findall(r"^\| (?:`|<code>)-[^|]*", pages, re.MULTILINE))
-            for flag in re.findall(r"^\.B \\&(?:-\w, )?(--[\w-]+)", manual, re.MULTILINE):
-                self.assertRegex(row[0] + option_rows, f"{flag}[ `]", name)
+        for name in manuals:
+            self.assertRegex(commands, rf"(?m)^\| (?:`|<code>){name}[ `]")
+        flags = re.findall(r"^\.B \\&(?:-\w, )?(--[\w-]+)", manuals["node"], re.MULTILINE)
+        rows = re.findall(r"^\| (?:`|<code>)(?:-\w, )?(--[\w-]+)", options, re.MULTILINE)
+        self.assertIn("--peers", flags)
+        self.assertCountEqual(rows + further_options(options), flags)
 
     def test_the_exit_codes_are_those_of_the_program(self) -> None:
         source = (ROOT / "base/program/failure.hpp").read_text("utf-8")
