@@ -90,20 +90,22 @@ class Deployment(unittest.TestCase):
                 hosts.Host(top, 0, "" if name == WORKSTATION else name).move_into(self.network.on(name))
         self.shell = self.enterContext(Reader(place))  # Its end also ends the nodes.
         self.shell.succeed(f"PATH={commands}:$PATH\n{SHELL_SETUP}")
-        if program != PROGRAM:  # An earlier release needs its ID, and knows no invitations.
+        if program == PROGRAM:
+            self.follow("Set up three hosts")
+        else:  # An earlier release needs its ID, and knows neither invitations nor --lock.
             self.follow("Set up three hosts", slice(2))
             self.output("cp raftbus.conf current.conf && sed -i /^invitation/d raftbus.conf")
             for n in 1, 2, 3:
                 self.hosts[f"db{n}"].path("/etc/raftbus/has-run.env").write_text(f"RAFTBUS_ID={n}\n")
             self.follow("Set up three hosts", slice(2, 3))
             self.output("mv current.conf raftbus.conf")
-        self.follow("Set up three hosts", slice(0 if program == PROGRAM else 3, None))
+            self.follow("Set up three hosts", slice(3, None), lambda text: text.replace("--lock ", "--write lock/"))
         self.output("raftbus set shop/greeting hello --key-file shop.key")
 
-    def follow(self, heading: str, steps: slice = slice(None)) -> None:
-        """Every command of these steps must succeed, and print what the page shows."""
+    def follow(self, heading: str, steps: slice = slice(None), edit: Callable[[str], str] = str) -> None:
+        """Every command of these steps must succeed, and print what the page shows. `edit` adapts the commands."""
         for block in PROCEDURES[heading][steps]:
-            code, printed = type_block(self.shell, block.text)
+            code, printed = type_block(self.shell, edit(block.text))
             if code != 0 or missing(block.output.splitlines(), "\n".join(printed)):
                 self.fail("\n".join([f"{block}:", *printed, self.log_tails()]))
 
