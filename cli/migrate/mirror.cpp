@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "base/program/display.hpp"
 #include "messages/protocol/field.hpp"
 
 namespace raftbus::cli::moving {
@@ -159,14 +158,8 @@ void Mirror::expect_same_source() {
 }
 
 void Mirror::expect_no_echo(const Value& change) const {
-    ChangeRoute route = own_route();
-    route.add(change[Field::traceparent].text());
-    if (!route.passes(target_stop_)) return;
-    throw Failure(Exit::refused,
-                  fmt::format("mirrors form a loop: the change of key {} came from the target",
-                              in_quotes(change[Field::key].text().substr(0, 64))),
-                  "mirror each prefix in one direction only; if the other mirror has ended, start "
-                  "this one with --replace");
+    if (const auto finding = echo_in(change, source_stop_, target_stop_))
+        throw Failure(Exit::refused, finding->text, finding->next);
 }
 
 // The next write would hide an earlier one from the plan of a later mirror, so the note names it.

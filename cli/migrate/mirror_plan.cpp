@@ -6,6 +6,7 @@
 #include "base/crc32c.hpp"
 #include "base/program/display.hpp"
 #include "cli/data/requests.hpp"
+#include "cli/migrate/change_route.hpp"
 #include "cli/migrate/comparison.hpp"
 #include "cli/migrate/revision_floor.hpp"
 #include "clients/cpp/blocking/watch_feed.hpp"
@@ -36,7 +37,7 @@ public:
         const bool continues = !request_.replaces && place_ && check_source(source);
         if (!request_.replaces) check_target();
         start.replaces = request_.replaces;
-        start.resumes = continues && has_changes(source);
+        start.resumes = continues && check_changes(source, start.target);
         start.place = start.resumes ? *place_
                                     : MirrorPlace{.cluster = source.cluster,
                                                   .incarnation = source.incarnation,
@@ -102,30 +103,43 @@ private:
         if (revision != 0 && revision < witness.revision) return false;
         if (is_witness(now.body)) return true;
         try {
-            return replays({.key = witness.key, .from = witness.revision}, is_witness);
+            return replays({.key = witness.key, .from = witness.revision}, witness.revision,
+                           is_witness);
         } catch (const blocking::ChangesGone&) {
             return true;
         }
     }
 
-    bool has_changes(const SourceState& source) try {
-        const MirrorPlace& place = place_.value();
-        if (!request_.changes_gone && place.from <= source.revision)
-            replays({.key = ends_.prefix, .prefix = true, .from = place.from},
-                    [](const Value&) { return true; });
-        return !request_.changes_gone;
+    // Returns true if the source still has the changes after the place. A plan that counts the keys
+    // reads all of these changes, and so finds a loop before the first write.
+    bool check_changes(const SourceState& source, const SourceState& target) try {
+        if (request_.changes_gone) return false;
+        const std::uint64_t from = place_.value().from;
+        if (from > source.revision) return true;
+        const std::string source_stop = ChangeRoute::stop_of(source.cluster, source.incarnation);
+        const std::string target_stop = ChangeRoute::stop_of(target.cluster, target.incarnation);
+        std::optional<Finding> echo;
+        const auto is_enough = [&](const Value& change) {
+            if (ends_.mirrors(change[Field::key].text()))
+                echo = echo_in(change, source_stop, target_stop);
+            return echo || !request_.counts;
+        };
+        replays({.key = ends_.prefix, .prefix = true, .from = from},
+                request_.counts ? source.revision : from, is_enough);
+        if (echo) plan_.findings.push_back(std::move(*echo));
+        return true;
     } catch (const blocking::ChangesGone& gone) {
         ends_.tell(fmt::format("comparing all keys again: {}", gone.what()));
         return false;
     }
 
-    // Watches the first revision of `watch`, which the source has reached, until a change fits.
-    bool replays(blocking::WatchTarget watch, const std::function<bool(const Value&)>& fits) {
+    // Watches up to the revision `last`, which the source has reached, until a change fits.
+    bool replays(blocking::WatchTarget watch, std::uint64_t last,
+                 const std::function<bool(const Value&)>& fits) {
         constexpr std::chrono::milliseconds kSilence{100};
-        const std::uint64_t revision = watch.from.value();
         watch.progress_ms = kSilence.count();
         blocking::WatchFeed feed(ends_.source, std::move(watch), ends_.tell);
-        while (feed.position().from <= revision)
+        while (feed.position().from <= last)
             if (const auto change = feed.next(blocking::WatchFeed::Clock::now() + kSilence);
                 change && fits(*change))
                 return true;
@@ -279,6 +293,18 @@ Finding foreign_write(std::string_view key) {
             fmt::format("another client has written the key {} in the target",
                         in_quotes(key.substr(0, 64))),
             "to discard the writes of other clients, start the mirror with --replace"};
+}
+
+std::optional<Finding> echo_in(const Value& change, const std::string& source_stop,
+                               const std::string& target_stop) {
+    ChangeRoute route(source_stop);
+    route.add(change[Field::traceparent].text());
+    if (!route.passes(target_stop)) return std::nullopt;
+    return Finding{&Policy::other_source,
+                   fmt::format("mirrors form a loop: the change of key {} came from the target",
+                               in_quotes(change[Field::key].text().substr(0, 64))),
+                   "mirror each prefix in one direction only; if the other mirror has ended, start "
+                   "this one with --replace"};
 }
 
 }  // namespace raftbus::cli::moving

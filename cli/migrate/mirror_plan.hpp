@@ -45,7 +45,7 @@ blocking::Reply answer_of(blocking::Client& cluster, NativeRequest request,
 struct MirrorRequest {
     bool replaces = false;      // All keys are compared, whatever the target has.
     bool changes_gone = false;  // The noted place is of no use.
-    bool counts = false;        // The plan counts the keys even if the mirror resumes.
+    bool counts = false;        // The plan reads all keys and changes even if the mirror resumes.
 };
 
 struct MirrorStart {
@@ -60,5 +60,8 @@ MirrorStart plan_mirror(const MirrorEnds& ends, const MirrorRequest& request, Pl
 
 // Returns the finding for a key that another client has written since a mirror began.
 Finding foreign_write(std::string_view key);
+// Returns a finding if a change at the source has come from the target. ChangeRoute defines stops.
+std::optional<Finding> echo_in(const Value& change, const std::string& source_stop,
+                               const std::string& target_stop);
 
 }  // namespace raftbus::cli::moving

@@ -41,7 +41,7 @@ private:
 struct Policy {
     Rule incomplete_source;   // The source seems to lack data.
     Rule skipped_keys;        // Some keys of the source are left out.
-    Rule other_source;        // The source was replaced or rolled back since an earlier move.
+    Rule other_source;        // The source was replaced, rolled back or filled from the target.
     Rule emptied_target;      // The source has no keys, and the target would lose all of its own.
     Rule used_target;         // Somebody else has written the target.
     Rule held_lock;           // The source has another holder for a lock that is held.

@@ -34,6 +34,7 @@ class Link:
     target: State
     lost: bool = False  # The source has since lost a write that the target has.
     vague: bool = False  # The model cannot tell what the progress record says.
+    may_loop: bool = False  # A mirror has since written the source, perhaps with changes of the target.
 
 
 @dataclasses.dataclass

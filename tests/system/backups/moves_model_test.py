@@ -287,10 +287,13 @@ class Run:
             words = ["mirror", source.node.client, "--once", "--source-key-file", source.key_file,
                      "--prefix", prefix.decode(), *flags]
             replays = link is not None and "--replace" not in flags
-            if self.move(target, state, words, lambda now: model.mirror(state, prefix, now, link, flags), replays):
+            if self.move(target, state, words, lambda now: model.mirror(state, prefix, now, link, flags), replays,
+                         may_loop=replays and link.may_loop):
                 unsure = replays and (link.vague or link.lost)
-                target.links[prefix] = model.Link(state, target.state(), vague=unsure)
-                self.links.append((prefix, target.links[prefix]))
+                target.links[prefix] = made = model.Link(state, target.state(), vague=unsure)
+                for _, earlier in self.links:
+                    earlier.may_loop |= earlier.source.identity == made.target.identity
+                self.links.append((prefix, made))
         return move
 
     def mirror(self, target):
@@ -327,7 +330,7 @@ class Run:
         self.moves.append(move)
         move()
 
-    def move(self, target, source, words, predict, replays=False, again=()):
+    def move(self, target, source, words, predict, replays=False, again=(), may_loop=False):
         """Runs a move, checks the invariants, and returns True if it has succeeded."""
         # The changes that a mirror replays may exceed a quota only for a while.
         quota = self.random.choice([100, len(BULK_KEYS)]) if not replays and self.random.random() < 0.3 else 0
@@ -352,7 +355,8 @@ class Run:
                     f"the dry run exits with {dry.returncode}: {dry.stderr}\n"
                     f"the real one exits with {done.returncode}: {done.stderr}")
         if done.returncode != 0:
-            self.expect(not outcome or outcome.refusal, 1, f"the command fails: {done.stderr}")
+            is_loop = may_loop and "mirrors form a loop" in done.stderr
+            self.expect(not outcome or outcome.refusal or is_loop, 1, f"the command fails: {done.stderr}")
             self.check_unchanged(3, before, after)
         else:
             self.expect(not outcome or not outcome.refusal, 6 if outcome and "public" in outcome.refusal else 4,

@@ -124,6 +124,19 @@ class Moves(WithClusters):
         eventually(lambda: b"y/k" in self.contents(a), "the other prefix is mirrored")
         self.assertEqual([mirror.poll() for mirror in mirrors], [None] * 3)
 
+    def test_the_plan_finds_a_loop_among_the_waiting_changes(self) -> None:
+        a, b = self.cluster(), self.cluster()
+        self.done(a, "SET", key="k", value="mirrored")
+        self.once(a, b)
+        self.done(a, "SET", key="k", value="discarded")  # This change waits in front of the one that comes from b.
+        self.once(b, a, "--replace")
+        revision = self.done(b, "STATUS")["applied"]
+        for options in ["--dry-run"], []:
+            self.assertIn("mirrors form a loop", self.once(a, b, *options, exits=2))
+        self.assertEqual(self.done(b, "STATUS")["applied"], revision)
+        self.once(a, b, "--replace")
+        self.assertEqual(self.contents(b), {b"k": b"mirrored"})
+
     def test_a_revision_above_the_size_of_a_request_is_mirrored(self) -> None:
         source, target = (self.cluster("--value-bytes-max", "15MiB") for _ in range(2))
         self.done(source, "SET", key="b", value=bytes(14 << 20))
