@@ -116,8 +116,8 @@ usage: tests/soak.sh [TIME] [raftbus sim's options...]
               anything. Needs root
   offsite     follows the manual's page on backups in S3 under a real systemd. Needs root, and Debian's
               age and rclone; micromamba installs conda-forge's minio-server in build/
-  upgrade     builds earlier revisions (default: tests/system/upgrades/old_releases.txt) with Debian's
-              g++. Takes a cluster of the previous release to build/raftbus, back, and there again,
+  upgrade     builds earlier revisions (default: tests/system/upgrades/old_releases.txt).
+              Takes a cluster of the previous release to build/raftbus, back, and there again,
               node by node under load; it stays mixed under faults for SECONDS (default 3600).
               Stops the clusters of older releases, and starts their data with build/raftbus
   fuzz        runs each libFuzzer target of tests/fuzz, MINUTES long (default 5). Needs Debian's
@@ -353,17 +353,18 @@ if [[ ${1:-} == perfetto ]]; then
         trace_views_test.Views.test_the_viewer_of_perfetto_shows_each_event_and_flow
 fi
 
-# build_old REVISION: builds build/upgrade/REVISION/build/raftbus, unless it is there. The releases
-# were built with Debian's own compiler, and a newer one rejects some of them.
+# build_old REVISION: builds build/upgrade/REVISION/build/raftbus, unless it is there. A release that
+# requires no toolchain was built with Debian's own compiler, and a newer one may reject it.
 build_old() {
-    local old=build/upgrade/$1 msgpack
+    local old=build/upgrade/$1 msgpack compiler=()
     [[ ! -x $old/build/raftbus ]] || return 0
     require g++ libcivetweb-dev libhttp-parser-dev # Only earlier revisions use these.
     mkdir -p "$old"
     git archive "$1" | tar -x -C "$old"
     # Early revisions would find msgpack for C, which the tests install, and fail to link.
     msgpack=$(dpkg -L libmsgpack-cxx-dev | grep 'config\.cmake$')
-    cmake -S "$old" -B "$old/build" -G Ninja -DCMAKE_CXX_COMPILER=/usr/bin/g++ -DRAFTBUS_TESTS=OFF \
+    [[ -f $old/cmake/toolchain.cmake ]] || compiler=(-DCMAKE_CXX_COMPILER=/usr/bin/g++)
+    cmake -S "$old" -B "$old/build" -G Ninja "${compiler[@]}" -DRAFTBUS_TESTS=OFF \
         -Dmsgpack_DIR="${msgpack%/*}" >/dev/null
     cmake --build "$old/build" --target raftbus -j "$(build_jobs)"
 }
