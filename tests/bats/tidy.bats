@@ -310,6 +310,11 @@ takes_what_it_says() {
 
 @test "every package has the declared version" { cmake -DCHECK=ON -P cmake/write_version.cmake; }
 
+# Operators replace this file. After any change, even of a comment, dpkg interrupts each upgrade with a question.
+@test "the packaged configuration file is the released one" {
+    sha256sum --check <<<'4bcad4c5560ea671e6d8fba488a484c31afe504a6466ace42a645d7f5a1097c6  launch/raftbus.conf'
+}
+
 @test "the Debian packages name each library that the build needs" {
     grep -e '-dev$' cmake/packages.txt | grep -vxFf <(tr -d ' ,' <debian/control) | none
 }
