@@ -145,7 +145,6 @@ QueryResult Queries::scan(const ScanQuery& query, Work& work) {
     std::optional<ScanAnswer> answer = state_.scan_some(query, work);
     if (!answer) return ReadWait::turn;
     if (answer->more) pin(KeyInterval::of(query), state_.applied().index);
-    if (query.with_size) answer->clock = now();
     return std::move(*answer);
 }
 
@@ -160,8 +159,7 @@ QueryResult Queries::range(const RangeQuery& asked, SharedSearch& search, Work& 
             break;
         }
     std::optional<Answer> answer = read_range(state_, query, search, work);
-    auto* const page = answer ? std::get_if<ScanAnswer>(&*answer) : nullptr;
-    if (page && query.scan.with_size) page->clock = now();
+    const auto* page = answer ? std::get_if<ScanAnswer>(&*answer) : nullptr;
     if (search && !search->pending &&
         (!answer ||
          (page && page->more && !query.sorted && serves_next_page(*search, query, *page)))) {

@@ -39,13 +39,11 @@ struct Item {
     KeyOrigin origin = {};
     std::uint64_t lease = 0;        // 0: none
     std::uint64_t value_bytes = 0;  // The size of the omitted value, if a scan has `with_size`.
-    WallTime expires_at = {};       // The end of the key's own TTL, if a scan has `with_size`.
     std::size_t fields_in_use() const {
-        if (expires_at) return 7;
         if (value_bytes > 0) return 6;
         return origin == KeyOrigin() && lease == 0 ? 3 : 5;
     }
-    RAFTBUS_FIELDS(Item, key, value, revision, origin, lease, value_bytes, expires_at);
+    RAFTBUS_FIELDS(Item, key, value, revision, origin, lease, value_bytes);
 };
 
 // A query with `with_version` also reads the origins and leases of its keys. Its answer repeats the
@@ -178,9 +176,7 @@ struct ScanAnswer {
     std::uint64_t bytes_read = 0;
     LogIndex as_of = {};  // 0: what is applied
     bool with_version = false;
-    WallTime clock = {};  // The cluster's clock at the answer, if the scan has `with_size`.
-    std::size_t fields_in_use() const { return clock ? 6 : 5; }
-    RAFTBUS_FIELDS(ScanAnswer, items, more, bytes_read, as_of, with_version, clock);
+    RAFTBUS_FIELDS(ScanAnswer, items, more, bytes_read, as_of, with_version);
 };
 // A long ScanAnswer, whose items are already encoded as the client receives them. They pass the bus
 // as one frame, instead of being encoded and decoded one by one.

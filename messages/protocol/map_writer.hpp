@@ -133,8 +133,8 @@ public:
     void write(Items items) {
         packer_.pack_array(static_cast<std::uint32_t>(items.of.items.size()));
         for (const Item& item : items.of.items) {
-            const std::uint32_t appended = item.expires_at ? 2 : item.value_bytes > 0;
-            packer_.pack_array(3 + (items.of.with_version ? VersionFields::kCount + appended : 0));
+            packer_.pack_array(
+                3 + (items.of.with_version ? VersionFields::kCount + (item.value_bytes > 0) : 0));
             write(item.key);
             write(item.value);
             write(item.revision);
@@ -144,10 +144,7 @@ public:
                 item.revision == 0 ? KeyOrigin() : item.origin.resolved(item.revision);
             for (const std::uint64_t number : {origin.created, origin.version, item.lease})
                 write(number);
-            if (appended > 0) write(item.value_bytes);
-            if (!item.expires_at) continue;
-            const std::int64_t left_ms = (item.expires_at.value - items.of.clock.value) / 1'000;
-            write(static_cast<std::uint64_t>(std::max<std::int64_t>(left_ms, 1)));
+            if (item.value_bytes > 0) write(item.value_bytes);
         }
     }
     MapWriter& fields_of(const std::optional<VersionFields>& key) {

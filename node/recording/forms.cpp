@@ -305,11 +305,11 @@ inline char* Writer::quickly(char* at, const GetQuery& query) {
 inline char* Writer::quickly(char* at, const GetAnswer& answer) {
     const auto& [item, as_of, with_version] = answer;
     if (!item) return nullptr;
-    const auto& [key, value, revision, origin, lease, value_bytes, expires_at] = *item;
+    const auto& [key, value, revision, origin, lease, value_bytes] = *item;
     if (!key.empty() || value.size() > UINT8_MAX || value_bytes > 0) return nullptr;
-    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 3, kFixArray | 7, kBin8, 0, kBin8>);
+    at = with(at, kHead<kFixArray | 2, 0, kFixArray | 3, kFixArray | 6, kBin8, 0, kBin8>);
     at = typed(with_short(at, value.view()), kUint64, htobe64(revision));
-    at = flat(flat(flat(flat(at, origin), lease), value_bytes), expires_at);
+    at = flat(flat(flat(at, origin), lease), value_bytes);
     return flat(flat(at, as_of), with_version);
 }
 

@@ -248,8 +248,7 @@ private:
                 .revision = image.revision,
                 .origin = image.origin,
                 .lease = image.lease,
-                .value_bytes = query_.scan.with_size ? image.value_bytes : 0,
-                .expires_at = query_.scan.with_size ? image.expires_at : WallTime()};
+                .value_bytes = query_.scan.with_size ? image.value_bytes : 0};
     }
 
     bool add(Item item) {

@@ -15,7 +15,7 @@ constexpr std::size_t kOwnMemoryFromBytes = 8 << 10;
 }  // namespace
 
 bool ScanCollector::add(std::string_view key, std::string_view value, std::uint64_t revision,
-                        const ValueRef* large, KeyOrigin origin, WallTime expires_at) {
+                        const ValueRef* large, KeyOrigin origin) {
     const bool counts = !query_.keys_only || query_.count_values;
     const std::uint64_t value_bytes = large ? large->size : value.size();
     const std::uint64_t bytes = key.size() + (counts ? value_bytes : 0);
@@ -34,8 +34,7 @@ bool ScanCollector::add(std::string_view key, std::string_view value, std::uint6
                              .value = keep(value),
                              .revision = revision,
                              .origin = query_.with_version ? origin : KeyOrigin(),
-                             .value_bytes = query_.with_size ? value_bytes : 0,
-                             .expires_at = query_.with_size ? expires_at : WallTime()});
+                             .value_bytes = query_.with_size ? value_bytes : 0});
     return true;
 }
 
@@ -118,7 +117,6 @@ private:
         std::string key;
         std::uint64_t revision = 0;
         KeyOrigin origin;
-        WallTime expires_at;
     };
 
     KvCursor* find_newest() const {
@@ -142,18 +140,15 @@ private:
         end_run_at(key_);
         const std::string_view value = newest.value();
         const KeyOrigin origin = query_.with_version ? newest.origin() : KeyOrigin();
-        const WallTime expires_at = query_.with_size ? newest.expires_at() : WallTime();
         if (value.empty() && bounds_.large && bounds_.large->size() > 0) {
             Deferred& deferred = deferred_[deferred_count_++];
             deferred.key = key_;
             deferred.revision = newest.revision();
             deferred.origin = origin;
-            deferred.expires_at = expires_at;
             const bool due = deferred_count_ == deferred_.size() || !work_.left() ||
                              collector_.size() + deferred_count_ > query_.limit;
             if (due && !take_deferred()) return;
-        } else if (!take_deferred() ||
-                   !take(key_, value, newest.revision(), nullptr, origin, expires_at)) {
+        } else if (!take_deferred() || !take(key_, value, newest.revision(), nullptr, origin)) {
             return;
         }
         run_from_.assign(key_);
@@ -173,19 +168,18 @@ private:
         for (std::size_t i = 0; i < deferred.size(); ++i) refs[i] = bounds_.large->find(keys[i]);
         for (std::size_t i = 0; i < deferred.size(); ++i) {
             const ValueRef* const large = refs[i];
-            if (large ? !take(keys[i], {}, large->revision, large, large->origin, large->expires_at)
-                      : !take(keys[i], {}, deferred[i].revision, nullptr, deferred[i].origin,
-                              deferred[i].expires_at))
+            if (large ? !take(keys[i], {}, large->revision, large, large->origin)
+                      : !take(keys[i], {}, deferred[i].revision, nullptr, deferred[i].origin))
                 return false;
         }
         return true;
     }
 
     bool take(std::string_view key, std::string_view value, std::uint64_t revision,
-              const ValueRef* large, KeyOrigin origin, WallTime expires_at) {
+              const ValueRef* large, KeyOrigin origin) {
         if (!work_.left() && !collector_.empty())
             stop_ = Stop::out_of_work;
-        else if (!collector_.add(key, value, revision, large, origin, expires_at))
+        else if (!collector_.add(key, value, revision, large, origin))
             stop_ = Stop::full;
         else
             work_.spend(Work::kItem + (key.size() + value.size()) / Work::kBytes +

@@ -65,7 +65,7 @@ public:
     // Takes the next item in order. False: the answer is full; the item was not taken, and there is
     // more. `large`: the reference to a large value that the caller puts in later.
     bool add(std::string_view key, std::string_view value, std::uint64_t revision,
-             const ValueRef* large = nullptr, KeyOrigin origin = {}, WallTime expires_at = {});
+             const ValueRef* large = nullptr, KeyOrigin origin = {});
     bool empty() const { return answer_.items.empty(); }
     std::size_t size() const { return answer_.items.size(); }
     // The answer ends here although there is more.

@@ -142,7 +142,6 @@ ImageSearch::Image ImageSearch::image_of(const ChangeRecord& change) const {
     const std::string_view value = query_.keys_only ? checksum : before.value;
     Image image{SharedBytes::copy(value), before.revision, before.origin, before.lease};
     image.value_bytes = change.unread_before ? change.unread_before->ref.size : before.size();
-    image.expires_at = before.expires_at;
     if (change.unread_before && !query_.keys_only)
         image.unread = std::make_shared<HistoryValue>(*change.unread_before);
     return image;

@@ -32,7 +32,6 @@ public:
         // If it is set, only the revision is known. It is also reset when advance() returns true.
         std::optional<RecordPlace> record = {};
         std::uint64_t value_bytes = 0;  // It is known together with `origin`, also for keys only.
-        WallTime expires_at = {};       // It is known together with `origin` too.
 
         std::uint64_t size() const { return unread ? unread->ref.size : value.size(); }
     };

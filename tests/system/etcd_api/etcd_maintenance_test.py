@@ -48,9 +48,8 @@ class Maintenance(WithMembers):
                 revision = client.done("SET", key=key, value="v" * size, ttl_ms=3_600_000)["revision"]
             for change, fields in ("NO-OP", {}), ("SNAPSHOT", {}), ("DELETE", {"prefix": ""}):
                 client.done(change, **fields)
-                self.assertEqual([(item[6], round(item[7] / 3_600_000, 1))
-                                  for item in client.done("SCAN", at=revision, **scan)["items"]],
-                                 [(size, 1) for size in sizes.values()])
+                self.assertEqual([item[6:] for item in client.done("SCAN", at=revision, **scan)["items"]],
+                                 [[size] if size else [] for size in sizes.values()])
             for wrong in {"keys_only": False}, {"with_version": False}, {"sort": "revision"}:
                 self.assertIn("'with_size' needs", client.ask("SCAN", **scan | wrong)["message"])
 
