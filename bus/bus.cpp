@@ -445,9 +445,13 @@ void Bus::on_peer_up(NodeId peer) {
 }
 
 void Bus::on_peer_lost(NodeId peer) {
-    context_.report(
-        LogLevel::info, {.kind = Incident::peer_lost, .other = peer},
-        fmt::format("lost the connection to peer {} at {}", peer.value, links_.member(peer).peer));
+    const std::string text =
+        fmt::format("lost the connection to peer {} at {}", peer.value, links_.member(peer).peer);
+    // A new member of `raftbus etcd` accepts connections and closes them before its node starts.
+    if (peer_port_.heard_of(peer).messages == 0)
+        context_.log(LogLevel::info, text);
+    else
+        context_.report(LogLevel::info, {.kind = Incident::peer_lost, .other = peer}, text);
     tell({ActorName::election, ActorName::replicator, ActorName::gateway}, PeerLost{peer});
 }
 
