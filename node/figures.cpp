@@ -91,7 +91,6 @@ Figures figures_of(const Observed& observed, const Vitals* vitals) {
     Figures figures{.counters = {.time = steady_now().time_since_epoch(),
                                  .syncs = observed.syncs.read(),
                                  .cpu_time = Duration(std::clock()),
-                                 .cpu_wait = time_waited_for_cpus(),
                                  .throttled = throttled_time(),
                                  .replies_dropped = observed.node.counts().client_unsent.value()},
                     .live = vitals != nullptr,

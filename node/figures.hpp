@@ -46,11 +46,10 @@ struct Counters {
     TimeBuckets syncs = {};
     Lateness lateness = {};
     Duration cpu_time{};
-    Duration cpu_wait{};   // The present threads were runnable, but had no CPU.
     Duration throttled{};  // A control group's CPU limit has held back the process.
     std::uint64_t replies_dropped = 0;
-    RAFTBUS_FIELDS(Counters, time, requests, actors, peers, syncs, lateness, cpu_time, cpu_wait,
-                   throttled, replies_dropped);
+    RAFTBUS_FIELDS(Counters, time, requests, actors, peers, syncs, lateness, cpu_time, throttled,
+                   replies_dropped);
 
     bool empty() const { return time == Duration(); }
     // These two return zeros for an actor or a peer that has no counters.

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <fstream>
 #include <optional>
 #include <utility>
 
@@ -20,7 +21,8 @@ struct Lateness {
     TimeBuckets late;     // The delays of the timer.
     // The part of each delay in which no thread of the process has used a CPU.
     TimeBuckets starved;
-    RAFTBUS_FIELDS(Lateness, measured, late, starved);
+    Duration cpu_wait{};  // The timer's thread was runnable, but had no CPU.
+    RAFTBUS_FIELDS(Lateness, measured, late, starved, cpu_wait);
 };
 
 // Invariant: the time between two measurements counts as no delay.
@@ -41,7 +43,14 @@ public:
         total_.late.add(gap - kInterval);
         total_.starved.add(gap - std::max(kInterval, last_->cpu_time - before.cpu_time));
     }
-    const Lateness& total() const { return total_; }
+    // Call this on the timer's thread.
+    const Lateness& total() {
+        using std::chrono::nanoseconds;
+        if (std::int64_t ran = 0, waited = 0;
+            std::ifstream("/proc/thread-self/schedstat") >> ran >> waited)
+            total_.cpu_wait = std::chrono::duration_cast<Duration>(nanoseconds(waited));
+        return total_;
+    }
 
 private:
     struct Reading {

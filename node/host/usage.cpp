@@ -54,13 +54,4 @@ std::uint64_t thread_count() {
     return process_figure("Threads:");
 }
 
-Duration time_waited_for_cpus() {
-    std::chrono::nanoseconds sum{};
-    for (const std::filesystem::directory_entry& thread : entries_of("/proc/self/task"))
-        if (std::int64_t ran = 0, waited = 0;
-            std::ifstream(thread.path() / "schedstat") >> ran >> waited)
-            sum += std::chrono::nanoseconds(waited);
-    return std::chrono::duration_cast<Duration>(sum);
-}
-
 }  // namespace raftbus::node

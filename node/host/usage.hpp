@@ -20,7 +20,5 @@ std::optional<DiskUsage> disk_usage(const std::string& data_directory);
 
 std::uint64_t resident_bytes();
 std::uint64_t thread_count();
-// Returns for how long the present threads have been runnable without getting a CPU, in total.
-Duration time_waited_for_cpus();
 
 }  // namespace raftbus::node

@@ -63,11 +63,10 @@ Counters growth_between(const Counters& before, const Counters& after) {
     subtract(growth.lateness.measured, before.lateness.measured);
     subtract(growth.lateness.late, before.lateness.late);
     subtract(growth.lateness.starved, before.lateness.starved);
+    subtract(growth.lateness.cpu_wait, before.lateness.cpu_wait);
     subtract(growth.cpu_time, before.cpu_time);
     subtract(growth.throttled, before.throttled);
     subtract(growth.replies_dropped, before.replies_dropped);
-    // This sum shrinks when a thread ends.
-    growth.cpu_wait = std::max(after.cpu_wait - before.cpu_wait, Duration());
     return growth;
 }
 

@@ -12,6 +12,7 @@
 #include "base/duration.hpp"
 #include "base/program/display.hpp"
 #include "base/program/progress.hpp"
+#include "clients/cpp/core/endpoints.hpp"
 #include "messages/incident.hpp"
 #include "messages/peers/member_advice.hpp"
 #include "messages/protocol/field.hpp"
@@ -98,6 +99,7 @@ public:
         elections();
         alarms();
         const std::optional<Finding> symptom = slowness();
+        for (const NodeLook& node : now_.nodes) reach(node);
         journals();
         lock_cycle();
         for (const auto rule :
@@ -280,16 +282,13 @@ private:
     }
 
     void presence(const NodeLook& node) {
-        if (node.connected) return;
-        if (unreachable_.contains(node.node))
-            add("unreachable", node,
-                fmt::format(" works with its peers, but does not answer at {} ({}).", node.client,
-                            node.reason),
-                "Check the firewalls in front of that address, and the node's `--client`.",
-                node.reason);
-        else if (!node.status)
+        const auto answers_only_traces = [](const Look&, const NodeLook& it) {
+            return !it.reason.empty() && it.vitals.error.empty();
+        };
+        if (node.connected || unreachable_.contains(node.node)) return;
+        if (!node.status)
             absence(node);
-        else if (lasts(node, [](const Look&, const NodeLook& it) { return !it.reason.empty(); }))
+        else if (lasts(node, answers_only_traces))
             add("crowded", node, fmt::format(" does not accept new clients ({}).", node.reason),
                 "If this persists, close idle clients, or raise `--connections-max` and `ulimit "
                 "-n`.");
@@ -297,6 +296,22 @@ private:
             add("removed", node, " is running, but is not a member.",
                 "Stop the node, unless it is joining: see `raftbus members`.",
                 failed_check(node, "member"));
+    }
+
+    // This rule follows those of the links, which carry the questions to members of `raftbus etcd`.
+    void reach(const NodeLook& node) {
+        if (!unreachable_.contains(node.node)) return;
+        if (is_ipc(node.client))
+            add("unreachable", node, " works with its peers, but does not answer on this host.",
+                "Run the command on that node's host too. From here, it needs a sound link with "
+                "peer TLS.",
+                node.reason);
+        else
+            add("unreachable", node,
+                fmt::format(" works with its peers, but does not answer at {} ({}).", node.client,
+                            node.reason),
+                "Check the firewalls in front of that address, and the node's `--client`.",
+                node.reason);
     }
 
     void room(const NodeLook& node) {

@@ -26,14 +26,15 @@ bool needs_heartbeats(const Diagnosis& diagnosis, const Looks& looks) {
 void refresh_statuses(blocking::Client& client, Look& look) {
     std::vector<std::string> endpoints;
     for (const NodeLook& node : look.nodes)
-        if (node.status && node.reason.empty()) endpoints.push_back(node.client);
+        if (node.status) endpoints.push_back(node.client);
     for (blocking::Answer& answer :
          client.ask_each(endpoints, client::Status{}, kRefreshPatience)) {
         for (NodeLook& node : look.nodes) {
             if (!node.status || node.client != answer.endpoint) continue;
             if (answer.reply && answer.reply->ok()) {
                 node.status = answer.reply->body;
-            } else {
+                node.reason.clear();
+            } else if (node.reason.empty()) {
                 node.status.reset();
                 node.reason = "no answer";
             }

@@ -9,6 +9,7 @@
 #include <ranges>
 
 #include "messages/incident.hpp"
+#include "messages/protocol/field.hpp"
 #include "observe/why/service.hpp"
 
 namespace raftbus::observe {
@@ -32,7 +33,7 @@ Duration delay_by_lateness(const TimeBuckets& delays, Duration period) {
     return std::max(delay_by(delays, period), 3 * mean_of(delays));
 }
 
-// One node in the period that is measured.
+// One node in the period that is measured. A node that has not answered has no growth.
 struct NodePeriod {
     const NodeLook& look;
     Counters growth;
@@ -63,7 +64,7 @@ StageDelay cpu_stage(const NodePeriod& node) {
     if (node.is_throttled()) {
         cause = "The CPU limit of its control group throttles it";
         advice = "Raise the CPU limit of its container or service.";
-    } else if (share_of(node.growth.cpu_wait, node.growth.time) >= share / 2) {
+    } else if (share_of(lateness.cpu_wait, node.growth.time) >= share / 2) {
         cause = "Other threads or programs occupy the CPUs";
         advice = "Find them on that machine with `top`, or give the node CPUs of its own.";
     }
@@ -133,7 +134,8 @@ struct Direction {
     std::string text() const { return "from " + from.look.name() + " to " + to.look.name(); }
 };
 
-StageDelay link_stage(const NodePeriod& leader, const NodePeriod& follower) {
+// If one end has no counters, only lost packets are evidence, because that end may itself be late.
+std::optional<StageDelay> link_stage(const NodePeriod& leader, const NodePeriod& follower) {
     const Direction out{leader, follower}, back{follower, leader};
     const Duration round_trip = std::max(out.round_trip(), back.round_trip());
     const Duration delay = round_trip - leader.lateness() - follower.lateness();
@@ -141,7 +143,10 @@ StageDelay link_stage(const NodePeriod& leader, const NodePeriod& follower) {
         out.counters().packets_after_gaps + back.counters().packets_after_gaps;
     const std::uint64_t packets = out.counters().packets + back.counters().packets;
     const bool loses_packets = gaps >= 2 && 50 * gaps >= packets;
-    const Direction& busier = out.counters().bytes >= back.counters().bytes ? out : back;
+    if (!loses_packets && (leader.growth.empty() || follower.growth.empty())) return std::nullopt;
+    const bool is_out_busier =
+        !follower.growth.empty() && out.counters().bytes >= back.counters().bytes;
+    const Direction& busier = is_out_busier ? out : back;
     std::string text = fmt::format(
         "the link between {} and {} is slow: a round trip takes {}, while it carries {:.0f} kbit/s "
         "{}.",
@@ -150,16 +155,25 @@ StageDelay link_stage(const NodePeriod& leader, const NodePeriod& follower) {
     if (loses_packets)
         text += fmt::format(" The link loses packets: {} of {} have arrived after a gap.", gaps,
                             packets);
-    return {.stage = Stage::link,
-            .node = follower.look.node,
-            .delay = std::max(delay, Duration()),
-            .is_slow = delay >= kSlowFrom || loses_packets,
-            .finding = {.kind = "slow-link",
-                        .node = follower.look.node,
-                        .text = std::move(text),
-                        .advice = "Measure the loss, delay and bandwidth between these machines: "
-                                  "`mtr`, `iperf3`.",
-                        .label = "slow link to " + leader.look.name()}};
+    return StageDelay{
+        .stage = Stage::link,
+        .node = follower.look.node,
+        .delay = std::max(delay, Duration()),
+        .is_slow = delay >= kSlowFrom || loses_packets,
+        .finding = {.kind = "slow-link",
+                    .node = follower.look.node,
+                    .text = std::move(text),
+                    .advice = "Measure the loss, delay and bandwidth between these machines: "
+                              "`mtr`, `iperf3`.",
+                    .label = "slow link to " + leader.look.name()}};
+}
+
+// Returns the ID of the leader, or else of the node that another one follows, or else 0.
+std::uint64_t followed_node_in(const Look& look) {
+    if (const NodeLook* leader = look.leader()) return leader->node;
+    for (const NodeLook& node : look.nodes)
+        if (const std::uint64_t followed = node[Field::leader].number()) return followed;
+    return 0;
 }
 
 // Returns the nodes for which the slow requests wait: the nodes that have received them, the
@@ -167,7 +181,7 @@ StageDelay link_stage(const NodePeriod& leader, const NodePeriod& follower) {
 std::set<std::uint64_t> nodes_on_the_way(const Look& before, const Look& after,
                                          const std::vector<StageDelay>& stages,
                                          const std::set<std::uint64_t>& cut_off) {
-    const std::uint64_t leader = after.leader() ? after.leader()->node : 0;
+    const std::uint64_t leader = followed_node_in(after);
     std::set<std::uint64_t> nodes{leader};
     std::multimap<Duration, std::uint64_t> followers;
     std::size_t voters = 0;
@@ -193,15 +207,16 @@ std::vector<StageDelay> stage_delays(const Look& before, const Look& after,
                                      const std::set<std::uint64_t>& cut_off) {
     std::vector<NodePeriod> nodes;
     for (const NodeLook& node : after.nodes)
-        if (Counters growth = node.since(before.find(node.node)); !growth.empty())
-            nodes.push_back({node, std::move(growth)});
-    const auto leader =
-        std::ranges::find(nodes, after.leader(), [](const NodePeriod& node) { return &node.look; });
+        nodes.push_back({node, node.since(before.find(node.node))});
+    const auto leader = std::ranges::find(nodes, followed_node_in(after),
+                                          [](const NodePeriod& node) { return node.look.node; });
     std::vector<StageDelay> stages;
     for (const NodePeriod& node : nodes) {
-        stages.append_range(std::array{cpu_stage(node), apply_stage(node), disk_stage(node)});
-        if (leader != nodes.end() && &node != &*leader && !cut_off.contains(node.look.node))
-            stages.push_back(link_stage(*leader, node));
+        if (!node.growth.empty())
+            stages.append_range(std::array{cpu_stage(node), apply_stage(node), disk_stage(node)});
+        if (leader == nodes.end() || &node == &*leader || cut_off.contains(node.look.node))
+            continue;
+        if (auto link = link_stage(*leader, node)) stages.push_back(*std::move(link));
     }
     return stages;
 }

@@ -46,6 +46,13 @@ protected:
     void ping(int from, int to, const TimeBuckets& took) {
         add_times(of(from).peers.at(to - 1).round_trips, took);
     }
+    // The node goes on working, but does not answer the observer at this address.
+    void silence(int node, const std::string& address) {
+        NodeLook& silent = look.nodes.at(node - 1);
+        silent.client = address;
+        silent.status.reset();
+        silent.figures.live = false;
+    }
     void pass() {
         look.at += 1s;
         for (NodeLook& node : look.nodes) {
@@ -134,17 +141,38 @@ TEST_F(Stages, LostPacketsAreAFindingOnAnIdleCluster) {
               "slow-link3 ");
 }
 
+TEST_F(Stages, OneEndOfALinkShowsItsLoss) {
+    silence(1, "ipc:///var/lib/etcd/sockets/1.client");
+    EXPECT_EQ(after_twice([&] {
+                  answer(2, times({{5, 200ms}}));
+                  ping(2, 1, times({{10, 100ms}}));
+                  of(2).peers[0].packets += 40;
+                  of(2).peers[0].packets_after_gaps += 4;
+                  of(3).peers[0].packets += 40;
+                  of(3).peers[0].packets_after_gaps += 4;
+                  ping(3, 1, times({{10, 150ms}}));
+              }),
+              "slow-link2* slow-link3 unreachable1 ");
+    EXPECT_FALSE(diagnose(looks).findings.back().advice.contains("firewall"));
+}
+
+TEST_F(Stages, ALateAnswerOfASilentNodeIsNoEvidenceAgainstItsLink) {
+    silence(1, "tcp://10.0.0.1:7238");
+    EXPECT_EQ(after_twice([&] { ping(2, 1, times({{10, 100ms}})); }), "unreachable1 ");
+    EXPECT_TRUE(diagnose(looks).findings.back().advice.contains("firewall"));
+}
+
 TEST_F(Stages, TheKernelsCountersGiveTheCauseOfStarvation) {
-    const auto cause_with = [&](Duration Counters::* counter) {
+    const auto cause_with = [&](Duration& counter) {
         after_twice([&] {
             starve(1, times({{5, 150ms}}));
-            of(1).*counter += 700ms;
+            counter += 700ms;
         });
         return diagnose(looks).findings.at(0).text;
     };
-    EXPECT_TRUE(cause_with(&Counters::throttled).contains("control group"));
-    EXPECT_TRUE(cause_with(&Counters::cpu_wait).contains("occupy the CPUs"));
-    EXPECT_TRUE(cause_with(&Counters::cpu_time).contains("paused"));
+    EXPECT_TRUE(cause_with(of(1).throttled).contains("control group"));
+    EXPECT_TRUE(cause_with(of(1).lateness.cpu_wait).contains("occupy the CPUs"));
+    EXPECT_TRUE(cause_with(of(1).cpu_time).contains("paused"));
 }
 
 TEST(Figures, QuantilesAreOfWhatHasGrown) {

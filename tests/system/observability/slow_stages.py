@@ -2,6 +2,7 @@
 """Stages faults that slow a cluster down, in a network namespace of its own. slow_stages_test.py runs this module.
 
 Each argument names the faults of one trial, joined by "+". The first screen of `raftbus trace why` must locate each.
+The single argument "etcd" stages a fault among members of `raftbus etcd` instead.
 """
 
 import contextlib
@@ -12,6 +13,7 @@ import sys
 import threading
 from collections.abc import Callable
 
+from etcd_takeover.etcd_switch import RAFTBUS, Members
 from harness import shaped_loopback
 from harness.client import NoAnswer
 from harness.cluster import PATIENCE, PROGRAM, Cluster, eventually
@@ -134,5 +136,29 @@ def main(trials: list[str]) -> None:
                 wait_for_screen(cluster, r"The cluster is available, but has problems", *patterns)
 
 
+def lose_packets_of_an_etcd_leader() -> None:
+    """A command on a follower's host asks the leader through the link that loses the packets."""
+    with Members(3, "https") as members:
+        leader, follower, _ = members.all
+        members.use_one_certificate()
+        members.launch(RAFTBUS, flags=["--election-timeout", "5000"])
+        eventually(lambda: all(map(members.healthy, members.all)), "all members serve", 60)
+        members.ctl("--endpoints", ",".join(member.client for member in members.all), "move-leader",
+                    members.id_of(leader))
+        shaped_loopback.drop(30, port_of(leader.peer), port_of(follower.peer))
+        diagnoses = []
+
+        def blames_the_link_to_a_silent_node() -> bool:
+            diagnoses.append(subprocess.check_output([PROGRAM, "trace", "why", "-e", follower.data], text=True))
+            text = " ".join(diagnoses[-1].split())
+            assert "firewalls in front" not in text, text
+            return bool(re.search(r"is slow[^-]* loses packets.*works with its peers", text))
+        eventually(blames_the_link_to_a_silent_node, lambda: f"a lossy link in {diagnoses[-1]}", 6 * PATIENCE)
+        print(*diagnoses, sep="\n")
+
+
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    if sys.argv[1:] == ["etcd"]:
+        lose_packets_of_an_etcd_leader()
+    else:
+        main(sys.argv[1:])

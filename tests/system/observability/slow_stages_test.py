@@ -6,6 +6,7 @@ import re
 import subprocess
 import unittest
 
+from etcd_takeover.etcd_switch import RAFTBUS, Members, run_tool
 from harness.client import pack
 from harness.cluster import PROGRAM, Cluster, eventually
 from harness.shaped_loopback import run_isolated
@@ -114,6 +115,11 @@ class Stages(unittest.TestCase):
         done = run_isolated("observability.slow_stages", *FAULTS, *PAIRS, seconds=900)
         self.assertEqual(done.returncode, 0, done.stdout)
 
+    @about_timing
+    def test_a_lossy_link_that_carries_the_questions_is_located(self):
+        done = run_isolated("observability.slow_stages", "etcd", seconds=600)
+        self.assertEqual(done.returncode, 0, done.stdout)
+
     def test_the_samples_for_the_charts_start_no_probes(self):
         def total(series):
             return sum(map(float, re.findall(rf"(?m)^raftbus_{series}.* (\S+)$", get(one.http, "/metrics")[1])))
@@ -141,6 +147,24 @@ class Stages(unittest.TestCase):
                 cluster.wait_until_ready()
             wait_for_screen(cluster, "The cluster is healthy")
             self.assertNotIn("logged an error", why(cluster))
+
+    def test_a_late_first_start_of_an_etcd_member_is_no_restart(self):
+        def recent_events():
+            diagnosis = run_tool(PROGRAM, "trace", "why", "-o", "json", "-e", members.all[0].data)
+            return [finding["kind"] for finding in json.loads(diagnosis)["recent"]]
+
+        def start(member):
+            members.launch(RAFTBUS, member)
+            member.logs("serves clients at")
+        with Members(3, "https") as members:
+            members.use_one_certificate()
+            for member in members.all:
+                start(member)
+            eventually(lambda: all(map(members.healthy, members.all)), "the members serve", 60)
+            self.assertNotIn("restarted", recent_events())
+            members.all[2].kill()
+            start(members.all[2])
+            eventually(lambda: "restarted" in recent_events(), "the real restart is listed")
 
 
 if __name__ == "__main__":
