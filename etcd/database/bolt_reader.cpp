@@ -140,7 +140,7 @@ void BoltReader::keep_end_of(std::string_view bucket) {
 }
 
 std::string BoltReader::read_page(std::uint64_t id, Walk& walk) {
-    if (auto kept = kept_pages_.extract(id)) return std::move(kept.mapped());
+    if (const auto kept = kept_pages_.find(id); kept != kept_pages_.end()) return kept->second;
     if (id >= meta_.pages) throw Malformed(fmt::format("page {} is beyond its last page", id));
     std::string page = file_.read(id * meta_.page_bytes, meta_.page_bytes);
     const std::uint64_t pages = 1 + std::uint64_t{number_at<std::uint32_t>(page, kPageOverflowAt)};

@@ -32,8 +32,8 @@ public:
     // Visits the entries of a bucket. A missing bucket is empty. The views last for one call.
     using Visit = std::function<void(std::string_view key, std::string_view value)>;
     void each(std::string_view bucket, const Visit& visit);
-    // Reads the pages that lead to the bucket's last entry now, and uses these copies later. A
-    // running etcd appends to its keys, and soon reuses exactly these pages.
+    // Reads the pages that lead to the bucket's last entry now, and uses these copies in every
+    // later pass. A running etcd appends to its keys, and soon reuses exactly these pages.
     void keep_end_of(std::string_view bucket);
 
 private:

@@ -128,6 +128,17 @@ TEST(EtcdDatabase, KeepsKeysLeasesAndUsersAndIsCompactedAfterItsRevision) {
     EXPECT_EQ(summary.auth.roles.at(0).permissions.at(0).range_end, "l");
 }
 
+// A rehearsal reads the keys twice, while etcd continues to write.
+TEST(EtcdDatabase, EachPassFindsTheNewestKeysAfterEtcdHasReusedTheirPage) {
+    MemoryFile file(etcd_database(50, {{"a", 2, 2, 1, std::string(kPage, 'v')}}));
+    DatabaseReader reader(file);
+    file.fill_with_zeros();
+    std::vector<std::string> keys;
+    for (int pass = 0; pass < 2; ++pass)
+        reader.each_change([&](auto key, auto, auto) { keys.emplace_back(key); }, no_progress);
+    EXPECT_EQ(keys, (std::vector<std::string>{"a", "a"}));
+}
+
 TEST(EtcdDatabase, AKeyFromTheFutureIsRefused) {
     const std::string revision_50 = std::string(7, '\0') + "\x32_" + std::string(8, '\0');
     BoltWriter writer;

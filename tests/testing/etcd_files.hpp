@@ -21,9 +21,10 @@ public:
         CHECK(offset <= size() && count <= size() - offset, "a reader stays within the file");
         return bytes_.substr(offset, count);
     }
+    void fill_with_zeros() { bytes_.assign(bytes_.size(), '\0'); }
 
 private:
-    const std::string bytes_;
+    std::string bytes_;
 };
 
 inline std::string etcd_database(std::uint64_t revision, const std::vector<etcd::KeyValue>& keys,
