@@ -383,15 +383,22 @@ std::string not_waited_for(const TracePath& path) {
     return parts.empty() ? "" : fmt::format("not waited for: {}", fmt::join(parts, ", "));
 }
 
-// The last acknowledgement on the way to the reply, which committed the entry. Null for a read.
+// Returns the acknowledgement that has made the leader apply the entry, or null for a read. A reply
+// at a follower can also wait for a later acknowledgement, which is that follower's own.
 const Hop* completing_quorum(const TracePath& path) {
     if (path.stalled) return nullptr;
-    const Hop* last = nullptr;
-    for (const Hop& hop : path.hops) {
-        const bool acknowledges = hop.type == "Appended" || hop.type == "AppendEntriesReply";
-        if (hop.waited_for && acknowledges) last = &hop;
-    }
-    return last;
+    std::set<NodeId> followers;
+    for (const Hop& hop : path.hops)
+        if (hop.type == "AppendEntries") followers.insert(hop.node);
+    const auto apply = std::ranges::find_if(path.hops, [&](const Hop& hop) {
+        return hop.type == "Apply" && !followers.contains(hop.node);
+    });
+    if (apply == path.hops.end()) return nullptr;
+    const auto cause = std::ranges::find_if(path.hops, [&](const Hop& hop) {
+        return hop.message == apply->cause &&
+               (hop.type == "Appended" || hop.type == "AppendEntriesReply");
+    });
+    return cause == path.hops.end() ? nullptr : &*cause;
 }
 
 // A slow follower answers for several requests at once, so the chain of causes can lead back into

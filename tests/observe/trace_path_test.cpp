@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <sstream>
@@ -114,6 +115,27 @@ TEST(TracePath, DrawsTheWayOfAWrite) {
   slowest step: disk sync on n2 (64 %)
   not waited for: n3 (AppendEntriesReply at 3.88 ms)
 )");
+}
+
+TEST(TracePath, TheQuorumCanBeCompleteBeforeTheClientsNodeHasAcknowledged) {
+    using enum ActorName;
+    Story s;
+    const Address leader = actor(2, replicator), own = actor(1, replicator);
+    const Address other = actor(3, replicator);
+    const auto in = s.tell(1000, 1010, actor(1, bus), actor(1, gateway), "ClientRequests", {});
+    s.mark(1010, actor(1, gateway), in, "Set colour (3 B)");
+    const auto propose = s.tell(1100, 1200, actor(1, gateway), leader, "Propose", in);
+    const auto to_own = s.tell(1300, 1400, leader, own, "AppendEntries", propose);
+    const auto to_other = s.tell(1310, 1410, leader, other, "AppendEntries", propose);
+    const auto early = s.tell(2000, 2100, other, leader, "AppendEntriesReply", to_other);
+    s.tell(2200, 2210, leader, actor(2, state_machine), "Apply", early);
+    const auto late = s.tell(3000, 3100, own, leader, "AppendEntriesReply", to_own);
+    const auto commit = s.tell(3200, 3300, leader, own, "Heartbeat", late);
+    const auto apply = s.tell(3400, 3410, own, actor(1, state_machine), "Apply", commit);
+    const auto ready =
+        s.tell(3500, 3510, actor(1, state_machine), actor(1, gateway), "OutcomesReady", apply);
+    s.mark(3600, actor(1, gateway), ready, "Reply (19 B)");
+    EXPECT_THAT(drawn(s), testing::ContainsRegex("from n3 +wire 0.10, ← quorum"));
 }
 
 TEST(TracePath, KnowsWhatTheReplyHadToWaitFor) {
