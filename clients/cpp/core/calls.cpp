@@ -61,7 +61,7 @@ bool settles(Code code) {
 
 // The node's "executed: no" describes the last attempt, but callers read it as the call's outcome.
 void mark_earlier_doubt(Failure& refusal) {
-    refusal.message += "; an earlier attempt may have been executed";
+    refusal.message.insert(0, "an earlier attempt may have been executed; the last one failed: ");
     if (auto* fields = std::get_if<Value::Map>(&refusal.reply.data))
         for (auto& [name, value] : *fields)
             if (name == "executed") value = "unknown";

@@ -81,7 +81,7 @@ function verdict({ doubtful, request }: Call, refusal: Fields): Fields {
     return { ...refusal, executed: "no" };
   }
   if (refusal.executed === "unknown") return refusal;
-  const message = `${refusal.message}; an earlier attempt may have been executed`;
+  const message = `an earlier attempt may have been executed; the last one failed: ${refusal.message}`;
   return { ...refusal, executed: "unknown", message };
 }
 

@@ -75,7 +75,7 @@ def _verdict(call: _Call, refusal: Fields) -> Fields:
     if refusal.get("executed") == "unknown":
         return refusal
     return {**refusal, "executed": "unknown",
-            "message": f"{refusal['message']}; an earlier attempt may have been executed"}
+            "message": f"an earlier attempt may have been executed; the last one failed: {refusal['message']}"}
 
 
 class Calls:
