@@ -187,8 +187,15 @@ private:
         for (int attempt = 1;; ++attempt) {
             try {
                 return convert();
-            } catch (const takeover::EtcdDamaged&) {
-                if (!running || attempt == kAttempts) throw;
+            } catch (const takeover::EtcdDamaged& damage) {
+                if (!running) throw;
+                if (attempt == kAttempts)
+                    throw Failure(
+                        Exit::refused,
+                        fmt::format("either the running etcd keeps overwriting its data "
+                                    "before it is read, or {}",
+                                    damage.what()),
+                        "stop etcd on this member with SIGTERM, and repeat the rehearsal");
             }
             ::sleep(1);
             throw_if_interrupted();

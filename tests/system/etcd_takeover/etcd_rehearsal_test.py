@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """`raftbus etcd --check` passes beside a real etcd only if the peers, certificates and listeners allow the switch."""
 
+import fcntl
 import signal
 import socket
 import tempfile
@@ -61,6 +62,15 @@ class Rehearsals(unittest.TestCase):
         self.assertTrue((member.data / "member/snap/db").is_file())
         self.members.ctl("snapshot", "save", self.members.directory / "backup.db")
         self.assertIn(b"colour", (self.members.directory / "backup.db").read_bytes())
+
+    def test_only_the_database_of_a_stopped_etcd_is_certain_to_be_damaged(self):
+        [member] = self.start_etcd(1)
+        self.members.stop()
+        with open(member.data / "member/snap/db", "r+b") as database:
+            database.truncate(8192)
+            fcntl.flock(database, fcntl.LOCK_EX)  # A running etcd holds this lock.
+            self.assertNotIn("replace", self.assert_report(2, r"(?s)either the running etcd .*stop etcd on this"))
+        self.assertIn("replace", self.assert_report(2, "db is damaged"))
 
     def test_a_voter_must_answer_until_it_is_removed(self):
         first, second, third = self.start_etcd(3)
