@@ -447,7 +447,7 @@ void Bus::on_peer_up(NodeId peer) {
 void Bus::on_peer_lost(NodeId peer) {
     const std::string text =
         fmt::format("lost the connection to peer {} at {}", peer.value, links_.member(peer).peer);
-    // A new member of `raftbus etcd` accepts connections and closes them before its node starts.
+    // A new peer can accept connections and close them before its node has ever run.
     if (peer_port_.heard_of(peer).messages == 0)
         context_.log(LogLevel::info, text);
     else
