@@ -12,6 +12,7 @@
 #include "cli/auth/actions.hpp"
 #include "messages/protocol/field.hpp"
 #include "messages/protocol/key_change_encoding.hpp"
+#include "messages/raft/versions.hpp"
 
 namespace raftbus::cli::keys {
 namespace {

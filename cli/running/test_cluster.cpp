@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "base/os/posix_calls.hpp"
+#include "base/program/files.hpp"
 #include "base/program/json.hpp"
 #include "base/program/terminal/input.hpp"
 #include "cli/running/demo_nodes.hpp"
