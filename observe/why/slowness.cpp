@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/program/display.hpp"
+#include "base/program/output.hpp"
 #include "messages/protocol/field.hpp"
 #include "observe/why/stages.hpp"
 

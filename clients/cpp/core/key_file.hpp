@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "messages/auth/key_files.hpp"
+#include "raftbus/outcome.hpp"
 
 namespace raftbus::v1::detail {
 
